@@ -52,7 +52,10 @@ export interface Options {
   /** The calls a second to such a store, and the time without calls before its last measurement. */
   readonly rate: number
   readonly restSeconds: number
-  /** The puts a second of an ordinary day, each member's CPU quota, and the distance between members. */
+  /**
+   * The puts a second of an ordinary day, each member's CPU quota, and the distance between
+   * members.
+   */
   readonly rates: readonly number[]
   readonly milliCores: number | undefined
   readonly roundTripMs: number | undefined

@@ -8,14 +8,14 @@
  *     dist/client.js, .mjs     the module 'quorate/client', for require and for import
  *     dist/quorate-client/     the same module as a package of its own
  *     dist/vitest.js           the module 'quorate/vitest'
- *     dist/licenses.txt        the licences of the bundled packages
+ *     dist/licenses.txt        the licenses of the bundled packages
  *     dist/sbom.cdx.json       their names and versions, for vulnerability scanners
  *
  * A file of src whose name ends in -worker.ts is a worker thread's entry point. Like every
  * chunk it goes to dist/server, so `new URL('./x-worker.js', import.meta.url)` finds it.
  *
  * The arguments name the parts to make: `server`, `console`, and `package` for the declarations and
- * licences, which needs the other two. With `check`, a type error fails the build.
+ * licenses, which needs the other two. With `check`, a type error fails the build.
  */
 
 import { spawn } from 'node:child_process'
@@ -207,7 +207,10 @@ function nativeCode(source, importer) {
     : null
 }
 
-/** Takes the ES modules of the AWS SDK and OpenTelemetry, from which the bundler can drop unused code. */
+/**
+ * Takes the ES modules of the AWS SDK and OpenTelemetry, from which the bundler can drop unused
+ * code.
+ */
 async function esModules(source, importer) {
   if (!/^@(aws-sdk|smithy|opentelemetry)\//.test(source)) return null
   const { id } = await this.resolve(source, importer)

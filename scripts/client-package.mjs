@@ -1,4 +1,6 @@
-/** Assembles the package `quorate-client` in dist, from the files of the module 'quorate/client'. */
+/**
+ * Assembles the package `quorate-client` in dist, from the files of the module 'quorate/client'.
+ */
 
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

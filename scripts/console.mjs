@@ -13,7 +13,7 @@ const OUTPUT = join(ROOT, 'dist', 'server', 'console')
 const LIBRARY_STYLES = [join(ROOT, 'node_modules', 'uplot', 'dist', 'uPlot.min.css')]
 const STATIC = ['index.html', 'icon.svg']
 
-/** Resolves to rolldown's output, from which the licences are collected. */
+/** Resolves to rolldown's output, from which the licenses are collected. */
 export async function bundleConsole() {
   rmSync(OUTPUT, { recursive: true, force: true })
   mkdirSync(OUTPUT, { recursive: true })
@@ -31,7 +31,9 @@ export async function bundleConsole() {
   return output
 }
 
-/** Joins all style sheets. The shared ones in styles/ come first, so that pages can override them. */
+/**
+ * Joins all style sheets. The shared ones in styles/ come first, so that pages can override them.
+ */
 function styleSheet() {
   const names = readdirSync(SOURCE, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.css'))

@@ -1,4 +1,6 @@
-/** `npm run fixtures`: records the fixtures of a release, or of etcd. See test/fixtures/README.md. */
+/**
+ * `npm run fixtures`: records the fixtures of a release, or of etcd. See test/fixtures/README.md.
+ */
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'

@@ -1,4 +1,7 @@
-/** Builds the table that names a bundled file's functions in profiles; see src/profiling/source-names.ts. */
+/**
+ * Builds the table that names a bundled file's functions in profiles; see
+ * src/profiling/source-names.ts.
+ */
 
 import { SourceMap } from 'node:module'
 

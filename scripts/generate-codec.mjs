@@ -479,7 +479,7 @@ function writeCode(message, fields) {
   const groups = [...groupOneofs(fields)]
   const parts = groups.toReversed().map(([key, members]) => {
     const [field] = members
-    checkNeighbours(message, members, fields)
+    checkNeighbors(message, members, fields)
     if (field.oneof !== undefined) return unionCode(key, members, writeField)
     if (!field.repeated) return ifPresent(field, writeField(field, field.name))
     if (field.mapping.wireType === 0) return writePacked(field)
@@ -499,7 +499,7 @@ function writeCode(message, fields) {
 }
 
 /** One switch writes a oneof, which keeps field order only if its numbers are adjacent. */
-function checkNeighbours(message, members, fields) {
+function checkNeighbors(message, members, fields) {
   const first = fields.indexOf(members[0])
   const together = members.every((field, i) => fields[first + i] === field)
   if (!together) throw new Error(`${message.fullName}: a oneof's field numbers are not adjacent`)

@@ -1,6 +1,6 @@
 /**
- * Generates src/codec/generated/json-schema.ts for generate-codec.mjs: the table that converts between JSON
- * and protobuf. It covers every request and response of the API.
+ * Generates src/codec/generated/json-schema.ts for generate-codec.mjs: the table that converts
+ * between JSON and protobuf. It covers every request and response of the API.
  */
 
 import protobuf from 'protobufjs'

@@ -1,6 +1,6 @@
 /**
- * `node scripts/old-build.mjs COMMIT FOLDER`: clones a commit of this repository into the folder, and
- * builds it with its own packages. It does nothing if the folder has a finished build.
+ * `node scripts/old-build.mjs COMMIT FOLDER`: clones a commit of this repository into the folder,
+ * and builds it with its own packages. It does nothing if the folder has a finished build.
  */
 
 import { execFileSync } from 'node:child_process'

@@ -1,7 +1,8 @@
 /**
  * The checks that take too long for CI. A check has one or more steps, and each step runs an npm
  * `script`. It gets the arguments in `short`, or with --full those in `full`. `minutes` is the time
- * planned for the short size, on two cores with warm caches. A step without it runs only with --full.
+ * planned for the short size, on two cores with warm caches. A step without it runs only with
+ * --full.
  */
 
 import * as summaries from './checks/summaries.mjs'

@@ -21,7 +21,7 @@ const USAGE = `Usage: npm run release -- [options]
 Builds the archive, the Debian package, the npm packages and the Helm chart.
 
   --node <program>        the Node to ship (default: the one that runs this script)
-  --node-license <file>   its licence (default: found in its installation)
+  --node-license <file>   its license (default: found in its installation)
   --maintainer <text>     "Name <address>" for the Debian package (default: the last commit's author)
   --out <folder>          an empty folder to write to (default: release, which is emptied first)
   --quick                 for tests: no compression, and a smaller compile cache

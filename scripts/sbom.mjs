@@ -1,4 +1,6 @@
-/** Writes bills of materials, because vulnerability scanners cannot see the packages in a bundle. */
+/**
+ * Writes bills of materials, because vulnerability scanners cannot see the packages in a bundle.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -6,7 +8,7 @@ import { join } from 'node:path'
 import { joinLicenses, packageAt } from './licenses.mjs'
 import { ROOT } from './setup.mjs'
 
-/** Writes the SBOM and the licences of the npm package `name`, whose bundle contains `folders`. */
+/** Writes the SBOM and the licenses of the npm package `name`, whose bundle contains `folders`. */
 export function writeInventory(output, name, folders) {
   const components = distinct(folders.map(npmComponent))
   writeFileSync(join(output, 'sbom.cdx.json'), sbomOf({ purlType: 'npm', name }, components))
@@ -47,7 +49,7 @@ export function sbomOf({ purlType, name, time }, components) {
 }
 
 function entryOf({ type = 'library', name, version, license, purl, cpe }) {
-  if (typeof license !== 'string') throw new Error(`${name} does not declare its licence`)
+  if (typeof license !== 'string') throw new Error(`${name} does not declare its license`)
   const licenses = [license.includes(' ') ? { expression: license } : { license: { id: license } }]
   return { type, 'bom-ref': purl, name, version, licenses, purl, cpe }
 }

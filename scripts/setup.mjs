@@ -85,7 +85,7 @@ export function ensureBuild() {
   withProgress('building', () => build({ checksTypes: false }))
 }
 
-/** Rebuilds only the bundles that have changed. Most tests need no declarations and no licences. */
+/** Rebuilds only the bundles that have changed. Most tests need no declarations and no licenses. */
 export function ensureBundles() {
   const { package: _, ...inputs } = digestsOfBuild()
   const built = builtFrom()

@@ -7,7 +7,8 @@ import { runNode } from './tool.mjs'
 
 /**
  * Returns if this Node is the one to use. Otherwise it runs the script again on the shipped Node,
- * and exits with its exit code. Unless `isRequired`, it stays on this Node if it cannot get that one.
+ * and exits with its exit code. Unless `isRequired`, it stays on this Node if it cannot get that
+ * one.
  */
 export async function useShippedNode({ isRequired = false } = {}) {
   const { version } = SHIPPED_NODE

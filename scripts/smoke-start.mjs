@@ -1,6 +1,7 @@
 /**
- * `node scripts/smoke-start.mjs`: does what a new user does, on the Node in PATH. It runs `npm start`,
- * which installs and builds what is missing, writes and reads a key, and stops the server.
+ * `node scripts/smoke-start.mjs`: does what a new user does, on the Node in PATH. It runs
+ * `npm start`, which installs and builds what is missing, writes and reads a key, and stops the
+ * server.
  */
 
 import assert from 'node:assert/strict'

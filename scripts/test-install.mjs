@@ -1,4 +1,7 @@
-/** `npm run test:install -- [SOURCE...]`: installs the programs that the tests need, or those of some sources. */
+/**
+ * `npm run test:install -- [SOURCE...]`: installs the programs that the tests need, or those of
+ * some sources.
+ */
 
 import { installForTests } from './programs/installer.mjs'
 

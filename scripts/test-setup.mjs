@@ -4,7 +4,9 @@ import { relative } from 'node:path'
 import { tierOf } from '../test/support/tiers.ts'
 import { ensureBuild, ensureBundles, ROOT } from './setup.mjs'
 
-/** These tests use the whole package, or run a script that would replace a partial build mid-run. */
+/**
+ * These tests use the whole package, or run a script that would replace a partial build mid-run.
+ */
 const WHOLE_BUILD = /^test\/(package\/|release\/|deploy\/|examples|desktop)|npm-cluster/
 
 export default function setUp({ vitest }) {

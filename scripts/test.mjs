@@ -19,8 +19,8 @@ const LEFT_TO_RELEASE = [
     .join(' '),
 ]
 /**
- * A complete run installs the programs that its tests need, fails if it skips a test, and prints its
- * slowest files. QUORATE_TEST_COMPLETE makes any suite complete.
+ * A complete run installs the programs that its tests need, fails if it skips a test, and prints
+ * its slowest files. QUORATE_TEST_COMPLETE makes any suite complete.
  */
 const SUITES = {
   quick: {

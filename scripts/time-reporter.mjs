@@ -11,7 +11,9 @@ export class TimeReporter {
     this.#setUpSeconds ??= process.uptime()
   }
 
-  /** The files share the cores, so their CPU time says more about their cost than their duration. */
+  /**
+   * The files share the cores, so their CPU time says more about their cost than their duration.
+   */
   onTestRunEnd(modules) {
     const files = modules.map((module) => ({
       path: relative(process.cwd(), module.moduleId),

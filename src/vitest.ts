@@ -1,6 +1,6 @@
 /**
- * One server for all tests of a vitest run: `globalSetup: 'quorate/vitest'`. Tests get its address by
- * `inject('etcdEndpoints')`.
+ * One server for all tests of a vitest run: `globalSetup: 'quorate/vitest'`. Tests get its address
+ * by `inject('etcdEndpoints')`.
  */
 
 import type { TestProject } from 'vitest/node'

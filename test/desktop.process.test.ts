@@ -51,7 +51,7 @@ test("every npm script starts with a command that Windows' cmd can find", () => 
   expect(Object.values(scripts).filter((line) => !isFound(line.split(' ')[0]!))).toEqual([])
 })
 
-test('the build lists the licences of the bundled packages', () => {
+test('the build lists the licenses of the bundled packages', () => {
   expect(read('dist/licenses.txt')).toMatch(/^commander \d/m)
 })
 

@@ -93,7 +93,10 @@ function saveAll(connection: GrpcConnection): Promise<{ elapsedMs: number; bytes
 
 type Restored = Pick<BackupSample, 'fileBytes' | 'restoreMs' | 'restoreRssBytes'>
 
-/** Restores the snapshot in `folder` with the target's own tool, and stops the clock when a member serves it. */
+/**
+ * Restores the snapshot in `folder` with the target's own tool, and stops the clock when a member
+ * serves it.
+ */
 export async function measureRestore(target: Target, folder: string): Promise<Restored> {
   const [name = ''] = readdirSync(folder).filter((one) => one.endsWith('.db'))
   const file = path.join(folder, name)

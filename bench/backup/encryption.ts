@@ -1,4 +1,6 @@
-/** encryption: measures the time and peak memory of a backup and a restore, with and without a key. */
+/**
+ * encryption: measures the time and peak memory of a backup and a restore, with and without a key.
+ */
 
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import path from 'node:path'

@@ -1,6 +1,6 @@
 /**
- * control-plane: three members with slow disks and a network between them, under a Kubernetes-like mix
- * of calls (traffic.ts) at fixed rates.
+ * control-plane: three members with slow disks and a network between them, under a Kubernetes-like
+ * mix of calls (traffic.ts) at fixed rates.
  *
  * It needs `strace`. The relays between the members run in the load generator, whose CPU time is
  * not counted but shares the cores.

@@ -1,6 +1,6 @@
 /**
- * The calls of a Kubernetes-like control plane, spread over all members. They start on a schedule and
- * are timed from it, so a stall counts for every call that it delays.
+ * The calls of a Kubernetes-like control plane, spread over all members. They start on a schedule
+ * and are timed from it, so a stall counts for every call that it delays.
  */
 
 import { randomBytes } from 'node:crypto'

@@ -96,7 +96,9 @@ export class Measurement {
     })
   }
 
-  /** Adds a sample for each row and server. A server that fails gets no figure, and no more turns. */
+  /**
+   * Adds a sample for each row and server. A server that fails gets no figure, and no more turns.
+   */
   async record(
     rows: readonly RowName[],
     turns: number,

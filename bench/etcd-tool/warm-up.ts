@@ -1,6 +1,6 @@
 /**
- * Warms servers up in turns. V8 discards the optimized code of a server that idles for some seconds,
- * so a server that waited for the whole warm-up of the others would be measured cold.
+ * Warms servers up in turns. V8 discards the optimized code of a server that idles for some
+ * seconds, so a server that waited for the whole warm-up of the others would be measured cold.
  */
 
 import { callsFor, wordsOf, type Load } from './loads.ts'

@@ -71,7 +71,9 @@ export function encodeWindowUpdate(streamId: number, increment: number): Buffer 
   return encodeFrame(frameType.windowUpdate, 0, streamId, payload)
 }
 
-/** Gets every frame as a view: payload bytes [start, end) of `bytes`, valid during the call only. */
+/**
+ * Gets every frame as a view: payload bytes [start, end) of `bytes`, valid during the call only.
+ */
 export type FrameListener = (
   type: number,
   flags: number,

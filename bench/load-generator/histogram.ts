@@ -1,6 +1,6 @@
 /**
- * A latency histogram in whole microseconds, on Node's HdrHistogram. A quantile is at most 0.8 % too
- * high, and the largest value is kept exactly.
+ * A latency histogram in whole microseconds, on Node's HdrHistogram. A quantile is at most 0.8 %
+ * too high, and the largest value is kept exactly.
  */
 
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'

@@ -4,7 +4,10 @@ import { messagePrefixBytes } from './request.ts'
 
 export class MessageReader {
   readonly #onMessage: (bytes: Buffer, start: number, end: number) => void
-  /** The chunks of an incomplete message. They are joined once, because etcd sends up to 1,000 revisions in one. */
+  /**
+   * The chunks of an incomplete message. They are joined once, because etcd sends up to 1,000
+   * revisions in one.
+   */
   #chunks: Buffer[] = []
   /** The bytes that complete the message, or its prefix. */
   #missingBytes = 0

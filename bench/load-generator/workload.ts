@@ -57,7 +57,9 @@ export interface RequestSource {
   next(): Request | undefined
 }
 
-/** Worker `share.index` of `share.count` draws its own keys, or fills its own part of the numbers. */
+/**
+ * Worker `share.index` of `share.count` draws its own keys, or fills its own part of the numbers.
+ */
 export function openWorkload(
   workload: Workload,
   to: Recipient,

@@ -1,4 +1,7 @@
-/** ordinary-day: the cost of a light load on a production set-up, when it is new and when it is warm. */
+/**
+ * ordinary-day: the cost of a light load on a production set-up, when it is new and when it is
+ * warm.
+ */
 
 import type { Options } from '../options.ts'
 import { count, fixed, table } from '../report/table.ts'

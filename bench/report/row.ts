@@ -5,7 +5,7 @@ import { count, fixed, median, table } from './table.ts'
 
 export interface Row extends Unit {
   readonly name: string
-  /** The heading of this row and its neighbours. */
+  /** The heading of this row and its neighbors. */
   readonly section?: string
   /** Ours ÷ etcd's: a minimum, or a maximum where less is better. */
   readonly aim: number

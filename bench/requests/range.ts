@@ -1,4 +1,6 @@
-/** range: one key linearizable, one key serializable, and a prefix of 100 keys, over a full store. */
+/**
+ * range: one key linearizable, one key serializable, and a prefix of 100 keys, over a full store.
+ */
 
 import { assert } from '../../src/base/assert.ts'
 import { compare, connectTo, fill } from './comparison.ts'

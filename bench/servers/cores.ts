@@ -1,4 +1,6 @@
-/** Gives servers their own CPU cores, so that other processes of a benchmark cannot take their time. */
+/**
+ * Gives servers their own CPU cores, so that other processes of a benchmark cannot take their time.
+ */
 
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'

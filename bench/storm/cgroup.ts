@@ -1,4 +1,7 @@
-/** Control groups that limit a member's memory, its CPU time, or the speed at which it writes to a disk. */
+/**
+ * Control groups that limit a member's memory, its CPU time, or the speed at which it writes to a
+ * disk.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
@@ -17,8 +20,8 @@ export interface CgroupParent {
 
 /**
  * Chooses the parent of new groups from the text of /proc/self/cgroup. In version 1 that is our own
- * group. Version 2 gives no controllers to the children of a group with processes, so it is the group
- * above ours.
+ * group. Version 2 gives no controllers to the children of a group with processes, so it is the
+ * group above ours.
  */
 export function cgroupParent(membership: string, controller: Controller): CgroupParent {
   const groups = [...membership.matchAll(/^\d+:([^:]*):(.*)$/gm)]
@@ -87,7 +90,9 @@ export class Cgroups {
     for (const folder of this.#folders) set(folder, 'cgroup.procs', pid)
   }
 
-  /** Returns a command that joins the groups first, so that the program sees its limit at startup. */
+  /**
+   * Returns a command that joins the groups first, so that the program sees its limit at startup.
+   */
   around(command: readonly string[]): string[] {
     const joinGroup = ['sh', '-c', 'echo $$ > "$0/cgroup.procs" && exec "$@"']
     return [...[...this.#folders].flatMap((folder) => [...joinGroup, folder]), ...command]

@@ -33,7 +33,9 @@ type Event =
 
 type EventOf<Type> = Extract<Event, { readonly type: Type }>
 
-/** Returns the program's path, and builds it if its sources are new. Returns undefined without Go. */
+/**
+ * Returns the program's path, and builds it if its sources are new. Returns undefined without Go.
+ */
 export function builtClients(): string | undefined {
   const hash = createHash('sha256').update(GO_MOD)
   for (const name of readdirSync(SOURCES).sort()) hash.update(readFileSync(join(SOURCES, name)))

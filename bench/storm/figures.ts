@@ -89,7 +89,10 @@ export function percentileMs(calls: readonly Call[], percent: number): number {
   return sorted[Math.ceil((sorted.length * percent) / 100) - 1] ?? Number.NaN
 }
 
-/** Whether the cluster kept all its members, the bystander's leases and watches, and delivered every event. */
+/**
+ * Whether the cluster kept all its members, the bystander's leases and watches, and delivered every
+ * event.
+ */
 export function hasHeld(figures: Figures): boolean {
   const { isKilled, hasExited, leasesLost, lostWatches, work } = figures
   if (isKilled || hasExited || leasesLost > 0 || lostWatches.length > 0) return false

@@ -63,7 +63,10 @@ export async function benchStorm(
   return { samples, text: `${budget}\n${legend}\n\n${stormTable(samples)}` }
 }
 
-/** The command fails if a storm cannot be measured, or if this build does not hold. The others still run. */
+/**
+ * The command fails if a storm cannot be measured, or if this build does not hold. The others still
+ * run.
+ */
 async function attempt(run: StormRun, notes: string[]): Promise<Figures | 'failed'> {
   const cleanup = new Cleanup()
   try {
@@ -173,7 +176,10 @@ function trackPeaks(members: readonly Member[], cleanup: Cleanup): number[] {
   return peaks
 }
 
-/** Waits until all is normal. Like a supervisor, it restarts a member that has exited, but only once. */
+/**
+ * Waits until all is normal. Like a supervisor, it restarts a member that has exited, but only
+ * once.
+ */
 async function recover(
   members: readonly Member[],
   bystander: Clients,

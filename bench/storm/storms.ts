@@ -28,8 +28,8 @@ export interface Storm {
   /** Whether keys and leases start near their memory limit. */
   readonly isFull?: boolean
   /**
-   * For a test, which must not depend on the machine's speed: the storm's time counts from the first
-   * call that is refused for lack of memory, and the bystander has a longer lease.
+   * For a test, which must not depend on the machine's speed: the storm's time counts from the
+   * first call that is refused for lack of memory, and the bystander has a longer lease.
    */
   readonly isPatient?: boolean
 }

@@ -54,7 +54,10 @@ export function slowWatcherTable(
   return table(['server', 'puts/s alone', 'beside', 'ratio', 'events/s'], rows, { names: 1 })
 }
 
-/** The watcher comes and goes under one load, because the machine's speed varies more than the result. */
+/**
+ * The watcher comes and goes under one load, because the machine's speed varies more than the
+ * result.
+ */
 async function measure({ endpoints }: ServerProcess, options: Options): Promise<Rates> {
   const { clients, keys, valueBytes, seconds, warmUpSeconds, linkMegabytes } = options
   const endpoint = endpoints[0]!

@@ -1,4 +1,6 @@
-/** watch-lag: how far one watcher of all keys falls behind while clients put as fast as they can. */
+/**
+ * watch-lag: how far one watcher of all keys falls behind while clients put as fast as they can.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { GrpcConnection } from '../load-generator/connection.ts'

@@ -1,4 +1,6 @@
-/** One machine's member. Runs the installed archive in a control group, as the systemd unit would. */
+/**
+ * One machine's member. Runs the installed archive in a control group, as the systemd unit would.
+ */
 
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { Child, type ExitResult } from '../../test/support/processes/child-process.ts'

@@ -11,7 +11,9 @@ export interface Check {
 
 const FAULTS_SHOWN = 3
 
-/** Passes only without faults, and only if `observations` shows that there was something to judge. */
+/**
+ * Passes only without faults, and only if `observations` shows that there was something to judge.
+ */
 export function judged(
   name: string,
   faults: readonly string[],

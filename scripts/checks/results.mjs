@@ -1,4 +1,6 @@
-/** Keeps the log and the result of each step in a folder for the build, so that a run can resume. */
+/**
+ * Keeps the log and the result of each step in a folder for the build, so that a run can resume.
+ */
 
 import * as fs from 'node:fs'
 import { join } from 'node:path'

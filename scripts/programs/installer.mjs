@@ -1,4 +1,7 @@
-/** Installs the packages of list.mjs. A failed installation throws, unless a function says otherwise. */
+/**
+ * Installs the packages of list.mjs. A failed installation throws, unless a function says
+ * otherwise.
+ */
 
 import { spawnSync } from 'node:child_process'
 import {
@@ -51,7 +54,9 @@ function isInPath({ programs, suffix = '' }) {
   return programs.length > 0 && programs.every((name) => inPath(name + suffix))
 }
 
-/** Only reports the missing packages if it has no way to install them. Their tests are then skipped. */
+/**
+ * Only reports the missing packages if it has no way to install them. Their tests are then skipped.
+ */
 function installFromDebian(names) {
   const missing = names.filter((name) => !isDebianPackageInstalled(name))
   if (missing.length === 0) return
@@ -129,7 +134,9 @@ function missingLibraries(name) {
   return stdout.match(/(?<=^Inst )(lib(?!js-)\S+|\S+-libs)(?= )/gm) ?? []
 }
 
-/** Writes a script that runs an unpacked program with the libraries that were unpacked beside it. */
+/**
+ * Writes a script that runs an unpacked program with the libraries that were unpacked beside it.
+ */
 function writeLauncher(folder, program) {
   const usr = join(folder, 'files/usr')
   const path = ['bin', 'sbin'].map((bin) => join(usr, bin, program)).find(existsSync)

@@ -2,7 +2,8 @@
  * Every program that the tests need besides Node. `npm run test:install` installs them. Client
  * libraries are not listed: their tests fetch them with go, mvn, pip or cargo, as users do.
  *
- * - `programs`: the names that a package puts in PATH. It is not installed if they are there already.
+ * - `programs`: the names that a package puts in PATH. It is not installed if they are there
+ *   already.
  * - `isPinned`: the tests need this version, so it is installed even if PATH has another.
  * - `suffix`: is appended to the names, so that several versions can be in PATH.
  */

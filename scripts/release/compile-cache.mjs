@@ -1,6 +1,7 @@
 /**
- * Runs the assembled program until it has saved its compiled code (src/main/runtime/compiled-code.ts),
- * because a read-only installation cannot save any. This also proves that the program serves.
+ * Runs the assembled program until it has saved its compiled code
+ * (src/main/runtime/compiled-code.ts), because a read-only installation cannot save any. This also
+ * proves that the program serves.
  */
 
 import { spawn } from 'node:child_process'

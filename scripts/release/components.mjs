@@ -1,4 +1,4 @@
-/** Lists the third-party software in a release, for its SBOM and its licence texts. */
+/** Lists the third-party software in a release, for its SBOM and its license texts. */
 
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -31,7 +31,7 @@ function nodeComponent({ version, license }) {
     name: 'node',
     version,
     license: 'MIT',
-    // This file also has the licences of V8, OpenSSL and Node's other parts.
+    // This file also has the licenses of V8, OpenSSL and Node's other parts.
     licenseFile: license,
     purl: `pkg:generic/node@${version}`,
     cpe: `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*`,

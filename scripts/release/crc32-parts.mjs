@@ -1,7 +1,7 @@
 /**
- * The software that is linked into the binary of @node-rs/crc32. Its package names none of it, so this
- * list comes from the binary's strings and from `cargo tree` of its crates. A part has a version only
- * if the binary shows one.
+ * The software that is linked into the binary of @node-rs/crc32. Its package names none of it, so
+ * this list comes from the binary's strings and from `cargo tree` of its crates. A part has a
+ * version only if the binary shows one.
  */
 
 import { readFileSync } from 'node:fs'
@@ -15,7 +15,7 @@ const LISTED_VERSION = '1.10.8'
 const RUST = 'The Rust Project Developers'
 const FUTURES = ['', '-channel', '-core', '-executor', '-io', '-sink', '-task', '-util']
 
-/** Crates and their copyright holders. Each may be used under the MIT licence. */
+/** Crates and their copyright holders. Each may be used under the MIT license. */
 const CRATES = {
   'addr2line@0.25.1': '2016-2018 The gimli Developers',
   adler2: 'Jonas Schievink, oyvindln',

@@ -1,4 +1,4 @@
-/** Checks that a Node can be shipped, and finds its licence. */
+/** Checks that a Node can be shipped, and finds its license. */
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
@@ -46,7 +46,7 @@ export function inspectNode(program, licenseFile) {
   const license =
     licenseFile ?? LICENSE_FILES.map((file) => join(dirname(path), '..', file)).find(existsSync)
   if (license === undefined || !existsSync(license)) {
-    throw new Error(`cannot find the licence of ${path}; name its file with --node-license`)
+    throw new Error(`cannot find the license of ${path}; name its file with --node-license`)
   }
   return { path, version, cpu, arch, libraries, license }
 }

@@ -74,8 +74,8 @@ export class AuthStore {
   /** A cache by user name, filled on demand. */
   readonly #permissions = new Map<string, PermissionsResult>()
   /**
-   * For a user whose password was set again with the same hash: its first `credentialRevision`. Only
-   * this process's open watches depend on it, so it is not part of the replicated state.
+   * For a user whose password was set again with the same hash: its first `credentialRevision`.
+   * Only this process's open watches depend on it, so it is not part of the replicated state.
    */
   readonly #samePasswordSince = new Map<string, number>()
   #observer: AuthObserver | undefined
@@ -139,7 +139,10 @@ export class AuthStore {
     return permissions
   }
 
-  /** Like `permissionsOf`, for a call that is already open. It outlasts its token, but not its password. */
+  /**
+   * Like `permissionsOf`, for a call that is already open. It outlasts its token, but not its
+   * password.
+   */
   lastingPermissionsOf({ user, authRevision }: AuthenticatedUser): PermissionsResult {
     const hasPassword = authRevision >= (this.#samePasswordSince.get(user) ?? Infinity)
     return this.permissionsOf({ user, authRevision: hasPassword ? this.#revision : authRevision })

@@ -1,7 +1,7 @@
 /**
  * Makes plain backups, once or repeatedly. They form timelines without a log.
  *
- *     snapshot ─► *.part ─► verify ─► record its timeline, if needed ─► rename ─► prune older backups
+ *     snapshot ─► *.part ─► verify ─► record its timeline, if needed ─► rename ─► prune
  *
  * A failure at any step leaves the existing backups in place.
  */

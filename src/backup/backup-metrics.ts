@@ -14,7 +14,9 @@ export function backupMetrics(
   return registry
 }
 
-/** While `status` returns undefined, the metrics have no values. Alerts would take 0 for a failure. */
+/**
+ * While `status` returns undefined, the metrics have no values. Alerts would take 0 for a failure.
+ */
 export function registerBackupMetrics(
   registry: Registry,
   status: () => BackupStatus | undefined,

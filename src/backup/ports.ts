@@ -13,7 +13,9 @@ export interface BackupSource {
   currentRevision(): Promise<number>
   /** Writes and syncs one member's snapshot, in etcd's format. */
   saveSnapshot(path: string): Promise<void>
-  /** Outlasts outages, and ends when the signal aborts. Throws a FeedBreak if the history breaks. */
+  /**
+   * Outlasts outages, and ends when the signal aborts. Throws a FeedBreak if the history breaks.
+   */
   follow(from: FeedPosition, options: FeedOptions): AsyncIterable<SourceBatch>
   leaseIds(): Promise<readonly bigint[]>
   /** Omits leases that have ended. */
@@ -21,8 +23,8 @@ export interface BackupSource {
   /** Returns a text that changes with the users, or undefined for etcd 3.4, which has none. */
   usersVersion(): Promise<string | undefined>
   /**
-   * Returns the users, unless they still have this version. etcd's API omits password hashes, so only
-   * a backup inside the server can ask. Others take a snapshot.
+   * Returns the users, unless they still have this version. etcd's API omits password hashes, so
+   * only a backup inside the server can ask. Others take a snapshot.
    */
   readonly usersUnless?: (version: string) => Promise<CurrentUsers | undefined>
 }
@@ -107,7 +109,10 @@ export interface LogStatus {
   readonly problems: readonly string[]
   /** Says what a stop would lose now, as far as the backup knows. After `finish`, it knows all. */
   readonly unsaved: string | undefined
-  /** Absent until the first snapshot is saved or a chain is continued, and while a chain is replaced. */
+  /**
+   * Absent until the first snapshot is saved or a chain is continued, and while a chain is
+   * replaced.
+   */
   readonly recorder?: RecorderStatus | undefined
 }
 

@@ -1,6 +1,6 @@
 /**
- * The parser of network addresses. It returns each host in one spelling, so that hosts can be compared.
- * A URL's text is kept as given, because member ids are hashes of it.
+ * The parser of network addresses. It returns each host in one spelling, so that hosts can be
+ * compared. A URL's text is kept as given, because member ids are hashes of it.
  */
 
 export interface ServerUrl {
@@ -59,7 +59,9 @@ export function joinHostPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
-/** Lowercases a name, shortens an IPv6 address, and unwraps an IPv4-mapped one. Takes no brackets. */
+/**
+ * Lowercases a name, shortens an IPv6 address, and unwraps an IPv4-mapped one. Takes no brackets.
+ */
 export function canonicalHost(host: string): string {
   const [, ip, zone] = IPV6.exec(host) ?? []
   if (ip === undefined || !URL.canParse(`http://[${ip}]`)) return host.toLowerCase()

@@ -1,4 +1,6 @@
-/** Returns the first integer in [low, high) that passes, or `high`. All later ones must pass too. */
+/**
+ * Returns the first integer in [low, high) that passes, or `high`. All later ones must pass too.
+ */
 export function bisect(low: number, high: number, passes: (at: number) => boolean): number {
   let from = low
   let to = high

@@ -1,6 +1,7 @@
 /**
  * Counts and logs the connections that the server closes or refuses because of a limit, so that an
- * operator can tell which limit a client has met. The counts feed `quorate_connections_closed_total`.
+ * operator can tell which limit a client has met. The counts feed
+ * `quorate_connections_closed_total`.
  */
 
 import { CountedWarnings } from './counted-warnings.ts'

@@ -54,7 +54,9 @@ export class IntervalTree<T> {
     return this.#size < before
   }
 
-  /** For each interval that contains `key`, in order, appends the live set of its values to `found`. */
+  /**
+   * For each interval that contains `key`, in order, appends the live set of its values to `found`.
+   */
   collect(key: Key, found: ReadonlySet<T>[]): void {
     collectFrom(this.#root, key, found)
   }

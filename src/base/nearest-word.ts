@@ -20,7 +20,7 @@ export function nearestWord(typed: string, words: readonly string[]): string | u
   return nearest
 }
 
-/** Counts insertions, deletions, replacements, and swaps of two neighbours. */
+/** Counts insertions, deletions, replacements, and swaps of two neighbors. */
 function editsBetween(a: string, b: string): number {
   const rows: number[][] = []
   const at = (i: number, j: number): number => rows[i]?.[j] ?? Math.max(i, j)

@@ -1,7 +1,7 @@
 /**
  * A sorted map with string keys that tracks, for every subtree, the number of live values and the
- * newest stamp. A `Measure` defines both; the MVCC index uses "not deleted" and "the main revision of
- * the last change".
+ * newest stamp. A `Measure` defines both; the MVCC index uses "not deleted" and "the main revision
+ * of the last change".
  *
  * It is a B+ tree. A branch keeps its children's aggregates beside them, so that counting reads
  * one array per level and a write of an existing key touches one slot per level:
@@ -13,7 +13,7 @@
  *
  * Invariants: keys ascend; a child's keys lie in [keys[i], keys[i + 1]); all leaves have the same
  * depth; live and newest are exact; only the root may be empty. A node that shrinks merges with a
- * neighbour when both fit into one.
+ * neighbor when both fit into one.
  *
  * In a large map the keys of most leaves are packed into one string. A deletion unpacks its leaf
  * until the next deletion in another packed leaf.
@@ -51,7 +51,7 @@ import {
 import { childAt, sweepNode, sweepNodeKeys } from './tree-sweeps.ts'
 import { countNode, keysOfNode, walkChanged, walkNewest, walkNode } from './tree-walks.ts'
 
-/** A node with fewer keys than this tries to merge with a neighbour. */
+/** A node with fewer keys than this tries to merge with a neighbor. */
 const NODE_KEYS_MIN = 16
 /** The largest merged node. It leaves room so that the next insert does not split it again. */
 const MERGED_KEYS_MAX = 48
@@ -123,8 +123,8 @@ export class OrderedMap<V> {
   }
 
   /**
-   * Returns the map's memory, given that of its values. It is at least that of the unpacked keys which
-   * a map holds while it is filled, so that the same keys fit into the same memory again.
+   * Returns the map's memory, given that of its values. It is at least that of the unpacked keys
+   * which a map holds while it is filled, so that the same keys fit into the same memory again.
    */
   heapBytesWith(valueBytes: number): number {
     const extraBytes = this.#wastedBytes + this.#size * (SLOT_BYTES + STRING_BYTES)
@@ -133,7 +133,9 @@ export class OrderedMap<V> {
     return Math.max(unpackedBytes - this.#savedBytes, unpackedBytes * unpackedShare)
   }
 
-  /** Returns the map's own string for `key` if it has one, so that the caller need not keep a copy. */
+  /**
+   * Returns the map's own string for `key` if it has one, so that the caller need not keep a copy.
+   */
   shared(key: Key): Key | undefined {
     this.locate(key)
     this.#locatedKey = undefined

@@ -3,7 +3,9 @@
 export interface ProgressPort {
   /** False if nobody sees the progress, so that a costly total need not be counted. */
   readonly isShown: boolean
-  /** Counts `amount` toward `total`. A new label starts a new stage, which keeps its first total. */
+  /**
+   * Counts `amount` toward `total`. A new label starts a new stage, which keeps its first total.
+   */
   add(label: string, amount: number, total: number, unit?: 'keys' | 'versions' | 'bytes'): void
   /** Runs `work`, and then removes its progress to make room for other output. */
   during<Result>(work: (progress: ProgressPort) => Promise<Result>): Promise<Result>

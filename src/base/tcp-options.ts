@@ -9,8 +9,8 @@
 export const BACKLOG = 65_535
 
 /**
- * The silence before a keep-alive probe, which stops firewalls from forgetting the connection. Up to
- * this value, Linux's timers are less than a second late; `KeepAlivePacer` relies on that.
+ * The silence before a keep-alive probe, which stops firewalls from forgetting the connection. Up
+ * to this value, Linux's timers are less than a second late; `KeepAlivePacer` relies on that.
  */
 export const KEEP_ALIVE_MS = 13_000
 

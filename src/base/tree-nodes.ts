@@ -11,7 +11,9 @@ export const NODE_KEYS_MAX = 64
 export const SLOT_BYTES = 16
 /** An unpacked key also has a string's header and padding, and a second slot. */
 export const STRING_BYTES = 32
-/** The usable part of a page of V8's heap. An object of over 128 KiB gets a page of its own size. */
+/**
+ * The usable part of a page of V8's heap. An object of over 128 KiB gets a page of its own size.
+ */
 const PAGE_BYTES = 250 * 1024
 export const WASTEFUL_KEY_BYTES = 16 * 1024
 

@@ -1,6 +1,6 @@
 /**
- * Reads a command's flags in every form that etcdctl accepts. Commands declare plain commander options;
- * the forms that commander lacks are rewritten here, before it sees them:
+ * Reads a command's flags in every form that etcdctl accepts. Commands declare plain commander
+ * options; the forms that commander lacks are rewritten here, before it sees them:
  *
  *     --prefix=false, --prefix=1, -i=T     a switch with a value; also in its variable
  *     -w=json, -iwjson                     short flags with "=", and in groups
@@ -75,7 +75,9 @@ function flagsIn(word: string, options: readonly Option[]): readonly Written[] |
   return others && [{ option, value: undefined }, ...others]
 }
 
-/** Returns the words for commander. Takes the flag's value from `rest` if it is a word of its own. */
+/**
+ * Returns the words for commander. Takes the flag's value from `rest` if it is a word of its own.
+ */
 function plainForm(command: Command, { option, value }: Written, rest: string[]): string[] {
   const flag = option.long ?? option.flags
   if (option.isBoolean()) {

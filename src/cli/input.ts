@@ -1,4 +1,6 @@
-/** Standard input of a command. One buffer serves a password prompt and the reads that follow it. */
+/**
+ * Standard input of a command. One buffer serves a password prompt and the reads that follow it.
+ */
 
 import { createInterface } from 'node:readline'
 import { UsageError } from '../base/usage-error.ts'

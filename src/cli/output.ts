@@ -16,7 +16,10 @@ export function print(lines: readonly Line[]): void {
   process.stdout.write(Buffer.concat(parts))
 }
 
-/** Whether output may have what a person likes and a script would trip over: quotes, totals and tags. */
+/**
+ * Whether output may have what a person likes and a script would trip over: quotes, totals and
+ * tags.
+ */
 export function isPretty({ pretty }: { readonly pretty?: boolean }): boolean {
   return pretty ?? process.stdout.isTTY
 }

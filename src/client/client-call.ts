@@ -50,7 +50,9 @@ export async function onlyAnswer<Answer>(answers: AsyncIterable<Answer>): Promis
   return first
 }
 
-/** The result of one login. A late refusal marks the ticket of its own call, and never a newer one. */
+/**
+ * The result of one login. A late refusal marks the ticket of its own call, and never a newer one.
+ */
 export interface Ticket {
   readonly token: string | undefined
   isRefused?: boolean

@@ -14,7 +14,9 @@ export type ClientErrorCode =
   | 'ERR_ABORTED'
   | 'ERR_CLOSED'
 
-/** A program may load this module twice, by `import` and by `require`. Both copies share the symbol. */
+/**
+ * A program may load this module twice, by `import` and by `require`. Both copies share the symbol.
+ */
 const BRAND = Symbol.for('quorate.ClientError')
 
 export class ClientError extends Error {

@@ -1,4 +1,6 @@
-/** The connection settings of the package's functions. This file has types only: users import it. */
+/**
+ * The connection settings of the package's functions. This file has types only: users import it.
+ */
 
 import type { ConnectionOptions, SecureContextOptions } from 'node:tls'
 
@@ -11,7 +13,10 @@ export interface ClientTlsOptions extends SecureContextOptions, CertificateCheck
 
 type NoOptions = { readonly [Name in keyof ClientTlsOptions]?: never }
 
-/** It declares the options as absent, so that a program can read `tls?.ca` without narrowing the type. */
+/**
+ * It declares the options as absent, so that a program can read `tls?.ca` without narrowing the
+ * type.
+ */
 interface TlsFunction extends NoOptions {
   (): ClientTlsOptions
 }
@@ -35,7 +40,9 @@ export type AnyKey = string | Uint8Array
 export interface SharedOptions<Key = string> extends ClusterAddress {
   /** Precedes every key in the cluster, and is removed from the keys that you read. */
   readonly namespace?: Key | undefined
-  /** Limits each request, including its retries. Defaults to 15,000 in `connect`, and else to 5,000. */
+  /**
+   * Limits each request, including its retries. Defaults to 15,000 in `connect`, and else to 5,000.
+   */
   readonly timeoutMs?: number | undefined
   /** Called for problems that the client outlasts by itself. */
   readonly onProblem?: ((reason: string) => void) | undefined

@@ -17,7 +17,10 @@ export interface DialOptions {
   readonly windowBytes?: number
   /** Replaces the socket, for a server in the same process. */
   readonly connection?: () => Duplex
-  /** Defaults to the global flags of the commands. A library has options instead, a collector of traces has variables, and a health check has none of these. */
+  /**
+   * Defaults to the global flags of the commands. A library has options instead, a collector of
+   * traces has variables, and a health check has none of these.
+   */
   readonly flagNames?: FlagNames | 'library' | 'collector' | 'check'
 }
 

@@ -15,14 +15,14 @@ const WINDOW_BYTES = 8 * 1024 * 1024
 /** Node resets streams beyond this many megabytes. The queue of calls bounds the memory instead. */
 const NO_MEMORY_LIMIT = 2 ** 32 - 1
 
-export interface Dialled {
+export interface Dialed {
   readonly session: ClientHttp2Session
   readonly endpoint: string
   /** Makes the next dial try this server last. */
   readonly demote: () => void
 }
 
-export class Dialler {
+export class Dialer {
   readonly #options: DialOptions
   /** The next dial tries them in this order. */
   #routes: readonly EndpointRoute[]
@@ -41,7 +41,7 @@ export class Dialler {
    * Throws a DialError if no server answers. Aborting `signal` closes the socket, during the dial
    * or after it: destroying the session would wait for a silent server to take the unsent bytes.
    */
-  async dial(signal: AbortSignal): Promise<Dialled> {
+  async dial(signal: AbortSignal): Promise<Dialed> {
     const { dialTimeoutMs, flagNames } = this.#options
     const headStartMs = dialTimeoutMs * HEAD_START_SHARE
     const { route, result, address } = await staggeredRace(
@@ -96,7 +96,8 @@ function startSession(
   hangUp: string,
 ): Promise<ClientHttp2Session> {
   return new Promise((resolve, reject) => {
-    // TLS 1.3 rejects a client after the client's handshake is done, and only the socket reports it.
+    // TLS 1.3 rejects a client after the client's handshake is done, and only the socket reports
+    // it.
     socket.once('error', reject)
     const session = connect(url, {
       createConnection: () => socket,

@@ -22,7 +22,7 @@ import {
 } from './client-call.ts'
 import { ClientConnection } from './connection.ts'
 import type { DialOptions } from './dial-options.ts'
-import { Dialler } from './dial.ts'
+import { Dialer } from './dial.ts'
 import type { Keepalive } from './keepalive.ts'
 import { isAccepted, logIn, type UserPassword } from './login.ts'
 import { isRefusal } from './refusals.ts'
@@ -59,7 +59,7 @@ export class EtcdClient implements Channel {
   readonly maintenance = this.service(MaintenanceService)
   readonly auth = this.service(AuthService)
   readonly #options: ClientOptions
-  readonly #dialler: Dialler
+  readonly #dialer: Dialer
   /** New calls use this one, unless it is retired. */
   #current: Promise<ClientConnection> | undefined
   /** The value of `#current`, once it has resolved. */
@@ -77,13 +77,13 @@ export class EtcdClient implements Channel {
 
   constructor(options: ClientOptions) {
     this.#options = options
-    this.#dialler = new Dialler(options)
+    this.#dialer = new Dialer(options)
     if (options.user === undefined) this.#ticket = { token: options.token }
   }
 
   /** The number of servers to choose from. A name may stand for several. */
   get serverCount(): number {
-    return this.#dialler.serverCount
+    return this.#dialer.serverCount
   }
 
   /** When a unary call last succeeded, by `performance.now()`. */
@@ -97,8 +97,8 @@ export class EtcdClient implements Channel {
   }
 
   /**
-   * Makes a unary call with encoded messages, and retries it as `rule` allows. Throws a DialError or
-   * a CallError; a write that fails may still have taken effect.
+   * Makes a unary call with encoded messages, and retries it as `rule` allows. Throws a DialError
+   * or a CallError; a write that fails may still have taken effect.
    */
   call(path: string, request: Uint8Array, rule: CallRule = commandRule(path)): Promise<Uint8Array> {
     const { callTimeoutMs } = this.#options
@@ -264,7 +264,7 @@ export class EtcdClient implements Channel {
     const { user, keepalive, trace } = this.#options
     const socket = new AbortController()
     const stopForwarding = forwardAborts(socket, closed)
-    const { session, endpoint, demote } = await this.#dialler
+    const { session, endpoint, demote } = await this.#dialer
       .dial(socket.signal)
       .finally(stopForwarding)
     if (closed.aborted) socket.abort()

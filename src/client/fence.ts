@@ -1,12 +1,14 @@
 /**
- * A fence stops a cluster that another one has replaced. It is a CORRUPT alarm for a member that does
- * not exist. The id of a promotion's fence consists of "fe", the first six digits of the standby's
- * cluster id, and the attempt's number in eight digits.
+ * A fence stops a cluster that another one has replaced. It is a CORRUPT alarm for a member that
+ * does not exist. The id of a promotion's fence consists of "fe", the first six digits of the
+ * standby's cluster id, and the attempt's number in eight digits.
  */
 
 import { AlarmType } from '../codec/generated/etcdserverpb.ts'
 
-/** Attempts are few, so their number starts with four zeros. A real id hardly ever has both marks. */
+/**
+ * Attempts are few, so their number starts with four zeros. A real id hardly ever has both marks.
+ */
 const FENCE_ID = /^fe[\da-f]{6}0000/
 
 /** A cluster raises this one by itself, when it finds at its start that it has been replaced. */

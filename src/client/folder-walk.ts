@@ -1,4 +1,7 @@
-/** Lists the keys and folders directly below a prefix, for `ls` and the console. It skips each folder's contents. */
+/**
+ * Lists the keys and folders directly below a prefix, for `ls` and the console. It skips each
+ * folder's contents.
+ */
 
 import { endOfPrefix } from '../base/key-range.ts'
 import { keyFromText, type Key } from '../base/key.ts'
@@ -14,7 +17,10 @@ export interface FolderChild {
   readonly isFolder: boolean
 }
 
-/** Returns the key itself, or its folder. A separator right after the prefix belongs to the name, as in `/registry/`. */
+/**
+ * Returns the key itself, or its folder. A separator right after the prefix belongs to the name, as
+ * in `/registry/`.
+ */
 export function childOf(key: Key, prefix: Key, separator = SLASH): FolderChild {
   const at = key.indexOf(separator, prefix.length + 1)
   if (at === -1) return { key, isFolder: false }

@@ -26,7 +26,9 @@ export class LeaseRenewals {
   #call: Promise<RenewalCall> | undefined
   #pending: Renewal[] = []
 
-  /** If a response takes longer than `timeoutMs`, the stream fails and the next uses another member. */
+  /**
+   * If a response takes longer than `timeoutMs`, the stream fails and the next uses another member.
+   */
   constructor(client: EtcdClient, timeoutMs: number) {
     this.#client = client
     this.#timeoutMs = timeoutMs

@@ -1,7 +1,8 @@
 /**
- * A member that runs out of real memory stops the cluster's writes with a NOSPACE alarm, which every
- * release enforces. The alarm is for a member that does not exist: its id is "ee000000" and the last
- * eight digits of the real one. So the alarm itself records its cause, even across restarts.
+ * A member that runs out of real memory stops the cluster's writes with a NOSPACE alarm, which
+ * every release enforces. The alarm is for a member that does not exist: its id is "ee000000" and
+ * the last eight digits of the real one. So the alarm itself records its cause, even across
+ * restarts.
  */
 
 import { AlarmType } from '../codec/generated/etcdserverpb.ts'
@@ -16,7 +17,9 @@ export function isMemoryStop(alarmId: string, alarm: number): boolean {
   return alarm === AlarmType.NOSPACE && alarmId.startsWith(PREFIX)
 }
 
-/** Returns undefined if that member has been removed, or the alarm came with a restored snapshot. */
+/**
+ * Returns undefined if that member has been removed, or the alarm came with a restored snapshot.
+ */
 export function ownerOfStop<Member extends { readonly id: string }>(
   alarmId: string,
   members: readonly Member[],

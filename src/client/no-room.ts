@@ -12,7 +12,9 @@ export const RAISE_FOLDER_QUOTA = 'raise the limit with "quorate quota set"'
 export const SPACE_ADVICE =
   `compact the history (${COMPACTION_CAUTION}), then run "quorate alarm disarm"; ` +
   '"quorate doctor" shows whether that is enough'
-/** A standby cannot compact, and a compaction of its source would discard what it has yet to copy. */
+/**
+ * A standby cannot compact, and a compaction of its source would discard what it has yet to copy.
+ */
 export const STANDBY_SPACE_ADVICE =
   'raise its --quota-backend-bytes, then run "quorate alarm disarm" there'
 

@@ -71,7 +71,9 @@ export class RangeCache<Value extends object> {
     await Promise.all(loads)
   }
 
-  /** Brings all ranges to the newest revision among them, or at first to the cluster's. Returns it. */
+  /**
+   * Brings all ranges to the newest revision among them, or at first to the cluster's. Returns it.
+   */
   async align(): Promise<number> {
     let revision = Math.max(...this.#copies.map((copy) => copy.revision))
     for (const copy of this.#copies) {

@@ -7,7 +7,10 @@ const ATTEMPTS_MAX = 60
 /** An endpoint that has led to only one member this many times is taken for that member's own. */
 const SAME_MEMBER_MAX = 16
 
-/** Searches at one endpoint take turns. In step with a round robin, each would always meet the same member. */
+/**
+ * Searches at one endpoint take turns. In step with a round robin, each would always meet the same
+ * member.
+ */
 const searches = new Map<string, SerialQueue>()
 
 export const ANOTHER_SERVER = 'another server answers at that address'
@@ -18,8 +21,8 @@ export interface IdentifiedResponse {
 }
 
 /**
- * Repeats `ask`, which must open a new connection to the endpoint each time, until its answer is the
- * wanted one. Returns undefined if none is.
+ * Repeats `ask`, which must open a new connection to the endpoint each time, until its answer is
+ * the wanted one. Returns undefined if none is.
  */
 export async function redialUntil<Answer extends IdentifiedResponse>(
   endpoint: string,

@@ -1,6 +1,6 @@
 /**
- * Asks a member why it refuses new connections. It sends a GOAWAY frame without settings, which makes
- * gRPC clients back off. node:http2 reports that only as a protocol error.
+ * Asks a member why it refuses new connections. It sends a GOAWAY frame without settings, which
+ * makes gRPC clients back off. node:http2 reports that only as a protocol error.
  */
 
 import { once } from 'node:events'

@@ -31,7 +31,9 @@ export interface CallRule {
   readonly share?: number
   /** The member answers alone, so the call must not wait for others that need a leader. */
   readonly isLocal?: boolean
-  /** Whether a member without a leader must refuse at once. `hasChoice`: another server is untried. */
+  /**
+   * Whether a member without a leader must refuse at once. `hasChoice`: another server is untried.
+   */
   needsLeader(hasChoice: boolean): boolean
   mayRetry(error: unknown, isSent: boolean, hasChoice: boolean): boolean
   /** Runs just before each request is sent, and may throw. */
@@ -42,8 +44,8 @@ export interface CallRule {
 export const SINGLE_ATTEMPT: CallRule = { needsLeader: () => true, mayRetry: () => false }
 
 /**
- * The rule of Go's clientv3, which etcdctl's users expect. A failure to connect is final, and a call
- * waits for an election unless it can be repeated on another server.
+ * The rule of Go's clientv3, which etcdctl's users expect. A failure to connect is final, and a
+ * call waits for an election unless it can be repeated on another server.
  */
 export function commandRule(path: string): CallRule {
   const isRepeatable = REPEATABLE.has(path)

@@ -45,7 +45,9 @@ export interface InvalidSchema {
   readonly problem: string
 }
 
-/** Finds the values below the schemas' prefix that are no schemas. Releases before 0.4.0 stored any. */
+/**
+ * Finds the values below the schemas' prefix that are no schemas. Releases before 0.4.0 stored any.
+ */
 export async function findInvalidSchemas(client: EtcdClient): Promise<InvalidSchema[]> {
   const invalid: InvalidSchema[] = []
   for await (const page of schemaPages(client)) {

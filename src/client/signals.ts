@@ -22,7 +22,9 @@ export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
 /** A signal takes longer to add a listener the more it has, and a burst of calls may share one. */
 const listenersOf = new WeakMap<AbortSignal, Set<() => void>>()
 
-/** Calls `listener` when the signal aborts, or now if it has. Returns a function that unsubscribes. */
+/**
+ * Calls `listener` when the signal aborts, or now if it has. Returns a function that unsubscribes.
+ */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
   if (signal === undefined || signal.aborted) {
     if (signal !== undefined) listener()

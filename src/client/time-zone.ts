@@ -40,7 +40,9 @@ export function namedZone(name: string): TimeZone | undefined {
   return zoneOfFile(pathOf(name)) ?? zoneOfNode(name)
 }
 
-/** Node also knows names that no zone file has, such as `JST` and `europe/berlin`. `date` uses UTC. */
+/**
+ * Node also knows names that no zone file has, such as `JST` and `europe/berlin`. `date` uses UTC.
+ */
 function zoneOfVariable(name: string): TimeZone | undefined {
   const ofFile = zoneOfFile(pathOf(name))
   if (ofFile !== undefined) return ofFile
@@ -48,7 +50,7 @@ function zoneOfVariable(name: string): TimeZone | undefined {
   return ofNode === undefined || isFileName(name) ? ofNode : () => 0
 }
 
-/** Whether a name that Node knows is spelt as in the time zone database. */
+/** Whether a name that Node knows is spelled as in the time zone database. */
 function isFileName(timeZone: string): boolean {
   if (timeZone.length === 3) return SHORT_NAMES.includes(timeZone)
   const known = new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
@@ -82,7 +84,9 @@ function zoneOfFile(path: string): TimeZone | undefined {
   }
 }
 
-/** Reads the 64-bit part of a TZif file (RFC 8536): a list of changes, and a rule for later times. */
+/**
+ * Reads the 64-bit part of a TZif file (RFC 8536): a list of changes, and a rule for later times.
+ */
 function zoneOfTzif(file: Buffer): TimeZone | undefined {
   if (!/^TZif[2-9]/.test(file.toString('latin1', 0, 5))) return undefined
   const part = file.subarray(partLength(file, 4))

@@ -95,15 +95,18 @@ export interface ResumableWatch extends WatchCreateRequestInput {
 export interface ResumeOptions extends WatchStreamOptions, Pick<RetryOptions, 'onBreak'> {
   /** Also yields the events of the revision at which a watch resumes. */
   readonly repeats?: boolean
-  /** For a single watch: requested progress moves its position. See watch-progress.ts for when to ask. */
+  /**
+   * For a single watch: requested progress moves its position. See watch-progress.ts for when to
+   * ask.
+   */
   readonly trustsProgress?: boolean
   /** Runs if a member accepts a watch although it is behind `after`. It may only be lagging. */
   readonly onBehind?: (response: WatchResponse, after: number) => Promise<void>
 }
 
 /**
- * Like `watchOnce`, but resumes on any member that serves, however long that takes. An abort ends it
- * without an error. Without `after`, it throws if no server can be reached at the start.
+ * Like `watchOnce`, but resumes on any member that serves, however long that takes. An abort ends
+ * it without an error. Without `after`, it throws if no server can be reached at the start.
  */
 export async function* watchAndResume(
   client: EtcdClient,
@@ -178,7 +181,10 @@ export async function* watchAndResume(
   }
 }
 
-/** Gives each watch that starts "now" the current revision, so that it misses nothing while it waits. */
+/**
+ * Gives each watch that starts "now" the current revision, so that it misses nothing while it
+ * waits.
+ */
 async function pinStarts(
   client: EtcdClient,
   positions: ResumableWatch[],
@@ -193,7 +199,10 @@ async function pinStarts(
   }
 }
 
-/** Renews a login like `watchAndResume`, but throws if the member fails, so the caller can read again. */
+/**
+ * Renews a login like `watchAndResume`, but throws if the member fails, so the caller can read
+ * again.
+ */
 export function watchUntilBreak(
   client: EtcdClient,
   watches: readonly ResumableWatch[],

@@ -70,7 +70,7 @@ export interface Config {
   readonly dnsZones: readonly string[]
   /** Each is valid input for `parseResolver`. */
   readonly dnsForwarders: readonly string[]
-  /** Empty if the data centre has no name. */
+  /** Empty if the data center has no name. */
   readonly datacenter: string
   /** Origins of web pages, or `*`. */
   readonly cors: readonly string[]
@@ -188,7 +188,7 @@ export function parseCommandLine(
   })
 }
 
-/** Like `parseCommandLine`, for labelled flag values from another source. */
+/** Like `parseCommandLine`, for labeled flag values from another source. */
 export function parseTexts(
   texts: ReadonlyMap<string, GivenText>,
   readFile: ReadFile,

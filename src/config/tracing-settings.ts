@@ -16,7 +16,9 @@ export interface TracingSettings {
 /** gRPC's name for an address that DNS resolves, which is what we do with every address. */
 const DNS_SCHEME = /^dns:\/\/\//
 
-/** A bad address turns tracing off: spans have keys, and must not go to a default address instead. */
+/**
+ * A bad address turns tracing off: spans have keys, and must not go to a default address instead.
+ */
 export function tracingSettingsOf(
   settings: Settings,
   warnings: string[],

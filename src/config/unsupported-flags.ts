@@ -10,7 +10,7 @@ import { parseBoolean, parseInteger } from './texts.ts'
 
 export interface UnsupportedFlag {
   readonly kind: 'text' | 'boolean' | 'integer' | 'duration'
-  /** The values that mean etcd's default behaviour. */
+  /** The values that mean etcd's default behavior. */
   readonly defaults: readonly string[]
   /** Whether any other value stops the server from starting. */
   readonly isRefused?: boolean
@@ -78,11 +78,11 @@ export const UNSUPPORTED_FLAGS: Readonly<Record<string, UnsupportedFlag>> = {
 
 /** Whether `value` is the default, however the number or duration is spelled. */
 export function isDefault(flag: UnsupportedFlag, value: string): boolean {
-  const given = normalise(flag, value)
-  return flag.defaults.some((known) => normalise(flag, known) === given)
+  const given = normalize(flag, value)
+  return flag.defaults.some((known) => normalize(flag, known) === given)
 }
 
-function normalise(flag: UnsupportedFlag, value: string): string {
+function normalize(flag: UnsupportedFlag, value: string): string {
   switch (flag.kind) {
     case 'text':
       return value

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 
-/** The release whose behaviour is followed; clients and tools read it as the server's version. */
+/** The release whose behavior is followed; clients and tools read it as the server's version. */
 export const ETCD_VERSION = '3.7.4'
 export const CLUSTER_VERSION = '3.7.0'
 export const STORAGE_VERSION = '3.7.0'

@@ -357,7 +357,9 @@ export interface LocksResponse {
   readonly leaseCount: number
 }
 
-/** The part of a key's or a folder's deletion that cannot be undone. The request is as for history. */
+/**
+ * The part of a key's or a folder's deletion that cannot be undone. The request is as for history.
+ */
 export interface DeletionResponse {
   /** The number of keys that belong to a lease. */
   readonly leasedCount: number
@@ -427,7 +429,7 @@ export interface ServicesResponse {
   readonly disabled?: readonly ServiceState[] | undefined
   /** Recently removed instances that have not returned, newest first. */
   readonly removed: readonly ServiceState[]
-  /** Other data centres whose services are copied here. */
+  /** Other data centers whose services are copied here. */
   readonly datacenters: readonly {
     readonly name: string
     /** How far the copy lags; null during the initial copy. */

@@ -1,4 +1,6 @@
-/** The console's API for the summary of recent changes, `api/changes`. Keys and values are base64. */
+/**
+ * The console's API for the summary of recent changes, `api/changes`. Keys and values are base64.
+ */
 
 import type { Excerpt } from './revert-types.ts'
 

@@ -10,7 +10,10 @@ export interface RevertRequest {
   readonly to?: number
   /** Without either: gives these keys, in order, these values. Null deletes a key. */
   readonly entries?: readonly (readonly [key: string, value: string | null])[]
-  /** With `to` or `entries`: keys that changed after this revision are left. Defaults to the current one. */
+  /**
+   * With `to` or `entries`: keys that changed after this revision are left. Defaults to the current
+   * one.
+   */
   readonly base?: number
   /** The `next` of the previous step. */
   readonly after?: string

@@ -1,5 +1,5 @@
 /**
- * Other data centres: clusters whose services an import copies to `quorate/services/NAME/`. The
+ * Other data centers: clusters whose services an import copies to `quorate/services/NAME/`. The
  * imports' position keys show which ones exist, how near they are and how far their copies lag.
  */
 
@@ -11,7 +11,7 @@ import { decodeKeyValue } from '../mvcc/kv.ts'
 import type { Store } from '../mvcc/store.ts'
 
 export const POSITION_PREFIX = 'quorate/import/'
-/** Selects every data centre, including this one. */
+/** Selects every data center, including this one. */
 export const ALL_DATACENTERS = 'all'
 
 export interface Datacenter {
@@ -28,7 +28,7 @@ const POSITION_KEYS_MAX = 100
 const LIST_MS = 1000
 const COPY = /^quorate\/services\/([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)\/$/
 
-/** Returns the data centre whose copies have this prefix, if any. */
+/** Returns the data center whose copies have this prefix, if any. */
 export function datacenterOfPrefix(prefix: string): string | undefined {
   const name = COPY.exec(prefix)?.[1]
   return name === ALL_DATACENTERS ? undefined : name
@@ -38,7 +38,7 @@ export function isBehind({ lagSeconds }: Datacenter): boolean {
   return lagSeconds === null || lagSeconds > BEHIND_SECONDS
 }
 
-/** Sorts nearest first, with lagging data centres last. `values` are those of the position keys. */
+/** Sorts nearest first, with lagging data centers last. `values` are those of the position keys. */
 export function datacentersIn(values: readonly Uint8Array[], nowMs: number): readonly Datacenter[] {
   const found = new Map<string, Datacenter>()
   for (const { sections, inStepAt, roundTripMs = null } of values.flatMap(decodeProgress)) {
@@ -71,7 +71,7 @@ function decodeProgress(value: Uint8Array): CopyProgress[] {
   }
 }
 
-/** The data centres known to this member. */
+/** The data centers known to this member. */
 export class Datacenters {
   readonly #store: Store
   readonly #wallMs: () => number

@@ -36,9 +36,9 @@ export function readMark(record: { key: Key; value: Uint8Array }): DisabledMark 
   if (!record.key.endsWith(SUFFIX)) return undefined
   const fields = readFields(record.value)
   if (fields.has('host') || fields.has('text')) return undefined
-  const textOf = (name: string): string => {
+  const field = (name: string): string => {
     const text = fields.get(name)
     return typeof text === 'string' ? text.slice(0, REASON_LENGTH_MAX) : ''
   }
-  return { by: textOf('by'), reason: textOf('reason'), since: textOf('since') }
+  return { by: field('by'), reason: field('reason'), since: field('since') }
 }

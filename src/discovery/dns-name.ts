@@ -33,8 +33,8 @@ export function readName(text: string): string | undefined {
 }
 
 /**
- * Whether a reply can repeat a decoded question. Bytes that are not UTF-8 grow when they are decoded,
- * and a label may contain dots.
+ * Whether a reply can repeat a decoded question. Bytes that are not UTF-8 grow when they are
+ * decoded, and a label may contain dots.
  */
 export function isRepeatable({ name }: { readonly name: string }): boolean {
   if (name === '.') return true

@@ -1,6 +1,6 @@
 /**
  * Looks up the entries below a name in this member's own store, which works without a leader. Names
- * unknown in this data centre are looked up in the copies of others, nearest first.
+ * unknown in this data center are looked up in the copies of others, nearest first.
  */
 
 import { keyFromText, keyToBytes, type Key } from '../base/key.ts'
@@ -46,10 +46,10 @@ const UNREADABLE =
   'ignoring a DNS record: its value must be a JSON object with a "text", or with a "host" that is ' +
   'an address or a host name'
 
-/** A name and the data centre to look it up in. */
+/** A name and the data center to look it up in. */
 interface Place {
   readonly name: string
-  /** Undefined for this data centre. */
+  /** Undefined for this data center. */
   readonly datacenter?: string
 }
 
@@ -63,7 +63,7 @@ export class ServiceDirectory {
   #seen = { generation: -1, changes: -1, order: -1 }
   #version = 0
 
-  /** `ownName` is the name of this data centre, if it has one. */
+  /** `ownName` is the name of this data center, if it has one. */
   constructor(state: DirectoryState, zones: readonly string[], ownName = '', logger?: Logger) {
     this.#logger = logger
     this.#state = state
@@ -131,7 +131,7 @@ export class ServiceDirectory {
     return sameGroup(this.#nearestBelow(name) ?? []).filter(({ kind }) => kind === 'text')
   }
 
-  /** Like `below`, but only in this data centre. */
+  /** Like `below`, but only in this data center. */
   ownBelow(name: string): readonly ServiceEntry[] | undefined {
     return sameGroupOfHosts(this.#below({ name }))
   }
@@ -144,7 +144,7 @@ export class ServiceDirectory {
     return undefined
   }
 
-  /** `web.skydns.local` may be in any data centre; `web.dc2.skydns.local` is here or in dc2. */
+  /** `web.skydns.local` may be in any data center; `web.dc2.skydns.local` is here or in dc2. */
   *#places(name: string): Generator<Place, void> {
     yield { name }
     const { list } = this.#state.datacenters
@@ -197,7 +197,7 @@ export class ServiceDirectory {
 
   /**
    * Yields the records of a range, without marks and disabled entries. A name that has only those
-   * does not exist, so another data centre answers for it.
+   * does not exist, so another data center answers for it.
    */
   *#inRotation(range: KeyRange): Generator<KeyValue, void> {
     const { store } = this.#state
@@ -240,7 +240,7 @@ export class ServiceDirectory {
     return lease === 0n ? undefined : this.#state.leases.get(lease)?.ttl
   }
 
-  /** Adds the data centre to the entry's names, which could otherwise refer to local services. */
+  /** Adds the data center to the entry's names, which could otherwise refer to local services. */
   #named(entry: ServiceEntry, datacenter: string | undefined): ServiceEntry {
     if (datacenter === undefined) return entry
     const there = (name: string): string => {

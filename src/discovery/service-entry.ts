@@ -69,8 +69,8 @@ export function readEntry(
 
 /**
  * Reads the fields as Go's encoding/json does for CoreDNS: names match in any case, the last of
- * several wins, and null changes nothing. JSON.parse would merge duplicates, so each name is numbered.
- * A value that is not a JSON object has no fields.
+ * several wins, and null changes nothing. JSON.parse would merge duplicates, so each name is
+ * numbered. A value that is not a JSON object has no fields.
  */
 export function readFields(value: Uint8Array): EntryFields {
   const fields = new Map<string, unknown>()

@@ -22,7 +22,7 @@ export interface ServiceInstance extends Tagged {
   readonly priority?: number | undefined
   readonly weight?: number | undefined
   readonly text?: string | undefined
-  /** Set if the instance is in another data centre. */
+  /** Set if the instance is in another data center. */
   readonly datacenter?: string | undefined
   /** Set if resolvers cannot ask for its service's name, such as `web:v1`. */
   readonly notInDns?: true | undefined
@@ -40,7 +40,7 @@ export interface ServiceScope {
   readonly service: string
   /** Empty for all zones; service names then include their zone. */
   readonly zone: string
-  /** Undefined for this data centre. */
+  /** Undefined for this data center. */
   readonly datacenter?: string | undefined
 }
 
@@ -101,7 +101,7 @@ export function instanceOf(record: Uint8Array, zone: string): ServiceInstance | 
   const { key, value } = decodeKeyValue(record)
   const name = nameOfInstance(key, zone)
   const fields = readFields(value)
-  const entry = readEntry(homeKey(textOf(key)), fields, undefined)
+  const entry = readEntry(homeKey(decodeUtf8(key)), fields, undefined)
   if (name === undefined || entry === undefined || entry.host === '') return undefined
   const { service, id, ...rest } = name
   const { host, port, priority } = entry
@@ -120,7 +120,7 @@ export function instanceOf(record: Uint8Array, zone: string): ServiceInstance | 
 
 /** Returns undefined if the key is not that of an instance of a service in the zone. */
 export function nameOfInstance(key: Key, givenZone: string): InstanceName | undefined {
-  const storedKey = textOf(key)
+  const storedKey = decodeUtf8(key)
   const datacenter = datacenterOfKey(storedKey)
   const text = homeKey(storedKey)
   const zone = readHostName(givenZone) ?? givenZone
@@ -144,6 +144,6 @@ export function nameOfInstance(key: Key, givenZone: string): InstanceName | unde
   }
 }
 
-function textOf(key: Key): string {
+function decodeUtf8(key: Key): string {
   return Buffer.from(keyToBytes(key)).toString()
 }

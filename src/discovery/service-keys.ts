@@ -1,11 +1,11 @@
 /**
  * The keys of a service instance:
  *
- *     /skydns/local/skydns/web/one                       the record that DNS and other programs read
+ *     /skydns/local/skydns/web/one                       the entry that DNS and others read
  *     /skydns/local/skydns/web/one.disabled              its mark, while it is out of rotation
- *     quorate/checks/local/skydns/web/one                its check result, kept while it is unlisted
+ *     quorate/checks/local/skydns/web/one                its check result, kept while unlisted
  *     quorate/services/dc2/local/skydns/web/one          copies of these keys, for an instance in
- *     quorate/service-checks/dc2/local/skydns/web/one    data centre dc2
+ *     quorate/service-checks/dc2/local/skydns/web/one    data center dc2
  */
 
 const HOME = '/skydns'
@@ -25,7 +25,7 @@ export function checkedKey(checkKey: string): string {
   return keyIn(datacenterOfKey(checkKey), homeKey(checkKey))
 }
 
-/** Maps a key below /skydns to the local key of its copy. Undefined means this data centre. */
+/** Maps a key below /skydns to the local key of its copy. Undefined means this data center. */
 export function keyIn(datacenter: string | undefined, key: string): string {
   return datacenter === undefined ? key : COPIES + datacenter + key.slice(HOME.length)
 }

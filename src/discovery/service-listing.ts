@@ -1,4 +1,4 @@
-/** Lists service instances for clients: from this data centre, another one, or all. */
+/** Lists service instances for clients: from this data center, another one, or all. */
 
 import { keyFromText, ZERO_KEY, type Key } from '../base/key.ts'
 import { endOfPrefix } from '../base/key-range.ts'
@@ -27,7 +27,7 @@ export type ReadRange = (request: RangeRequestInput) => Promise<RangeResponse>
 
 export interface ServiceListing {
   readonly revision: number
-  /** Nearest first. Present when other data centres were requested. */
+  /** Nearest first. Present when other data centers were requested. */
   readonly datacenters?: readonly Datacenter[]
   readonly instances: readonly CheckedInstance[]
   /** Instances that are unlisted because their check fails. */
@@ -52,12 +52,12 @@ export interface ScopeContents {
   readonly disabled: ReadonlyMap<Key, DisabledInstance>
 }
 
-/** No services are copied from that data centre. */
+/** No services are copied from that data center. */
 export class UnknownDatacenterError extends Error {
   override readonly name = 'UnknownDatacenterError'
 }
 
-/** The scopes to search, starting with this data centre's. */
+/** The scopes to search, starting with this data center's. */
 export interface FoundScopes {
   readonly scopes: readonly ServiceScope[]
   readonly datacenters?: readonly Datacenter[]
@@ -71,7 +71,7 @@ export function readerIn(kv: { readonly range: ReadRange }, names: Namespace): R
   }
 }
 
-/** `isOwn` is called for a data centre name that matches no copy. */
+/** `isOwn` is called for a data center name that matches no copy. */
 export async function findScopes(
   read: ReadRange,
   scope: ServiceScope,

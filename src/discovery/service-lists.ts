@@ -3,7 +3,7 @@
  *
  *     GET /services?name=web                          {"revision":7,"instances":[…]}
  *     GET /services?name=web&revision=7&wait=30s      the same, once it has changed since
- *     GET /services?name=web&dc=dc2                   of another data centre, or of all
+ *     GET /services?name=web&dc=dc2                   of another data center, or of all
  *     GET /services?tag=canary&meta=version=2         with these tags and metadata
  *     GET /services/prometheus?name=web               for http_sd_configs
  *     GET /services/datacenter                        {"name":"dc1"}, which is this one
@@ -50,7 +50,7 @@ export interface ServiceListOptions {
   readonly logger: Logger
   readonly responsePool?: ResponsePool
   readonly wallMs: () => number
-  /** The name of this data centre; empty when it has none. */
+  /** The name of this data center; empty when it has none. */
   readonly datacenter: string
 }
 

@@ -36,7 +36,10 @@ export function checkedTags({ tags = [], meta = {} }: Tagged): Tagged {
   throw new RangeError(`tags and metadata take ${size} bytes as JSON; the limit is ${BYTES_MAX}`)
 }
 
-/** Like `checkedTags`, for flags and query parameters. Metadata has the form `KEY=VALUE`. The last value of a key wins. */
+/**
+ * Like `checkedTags`, for flags and query parameters. Metadata has the form `KEY=VALUE`. The last
+ * value of a key wins.
+ */
 export function parseTags(tags: readonly string[] = [], pairs: readonly string[] = []): Tagged {
   const entries = pairs.map((pair) => {
     const at = pair.indexOf('=')

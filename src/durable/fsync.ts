@@ -21,10 +21,13 @@ export async function syncTree(path: string): Promise<void> {
   await syncPath(path)
 }
 
-/** Syncs a file or directory. Skips one that we may not open, such as a parent owned by another user. */
+/**
+ * Syncs a file or directory. Skips one that we may not open, such as a parent owned by another
+ * user.
+ */
 export async function syncPath(path: string, system = THIS_SYSTEM): Promise<void> {
-  // Windows syncs only handles with write access, and grants that for directories too. POSIX systems
-  // sync any handle, but refuse to open a directory for writing.
+  // Windows syncs only handles with write access, and grants that for directories too. POSIX
+  // systems sync any handle, but refuse to open a directory for writing.
   const flags = system.platform === 'win32' ? 'r+' : 'r'
   const handle = await system.open(path, flags).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'EACCES' || error.code === 'EPERM') return undefined

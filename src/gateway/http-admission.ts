@@ -1,4 +1,7 @@
-/** Refuses the HTTP requests of a connection that has many in flight and may not grow, whatever their route. */
+/**
+ * Refuses the HTTP requests of a connection that has many in flight and may not grow, whatever
+ * their route.
+ */
 
 import { sendReply, type HttpHandler } from '../rpc/http-exchange.ts'
 import { BUSY } from '../rpc/memory-errors.ts'

@@ -168,7 +168,10 @@ function jsonReply(content: object): Reply {
   return { status: 200, body: JSON.stringify(content), contentType: JSON_TYPE }
 }
 
-/** Compresses on the main thread, in about a millisecond, because a disk that hangs may block the pool. */
+/**
+ * Compresses on the main thread, in about a millisecond, because a disk that hangs may block the
+ * pool.
+ */
 async function compressed(text: Uint8Array): Promise<Uint8Array> {
   const { gzipSync } = await import('node:zlib')
   return gzipSync(text, { level: 1 })

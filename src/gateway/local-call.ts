@@ -1,4 +1,6 @@
-/** A unary call that an HTTP route makes inside the member. It waits for memory like any other read. */
+/**
+ * A unary call that an HTTP route makes inside the member. It waits for memory like any other read.
+ */
 
 import { listenTo, type PendingListener } from '../base/pending.ts'
 import type { PoolClaim, PooledCall } from '../rpc/pools/response-claims.ts'

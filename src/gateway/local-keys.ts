@@ -75,7 +75,10 @@ export class LocalKeys {
     return decodeRangeResponse(await this.call(this.#range, body, request, response))
   }
 
-  /** Logs in only after a refusal, so a password meant for a proxy does no harm while logins are off. */
+  /**
+   * Logs in only after a refusal, so a password meant for a proxy does no harm while logins are
+   * off.
+   */
   async call(
     method: UnaryMethod,
     body: Uint8Array,

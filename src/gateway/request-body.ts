@@ -1,4 +1,7 @@
-/** Reads the body of a unary HTTP call. A large one stays in its client until the upload pool admits it. */
+/**
+ * Reads the body of a unary HTTP call. A large one stays in its client until the upload pool admits
+ * it.
+ */
 
 import type { UnaryMethod } from '../rpc/engine.ts'
 import { GatheredBytes } from '../rpc/gathered-bytes.ts'
@@ -121,8 +124,8 @@ export class RequestBody implements Uploader {
   }
 
   /**
-   * The client of a request that has waited may have given up, and written a newer value. The end of
-   * its connection follows the body, so it shows only after the next poll for I/O.
+   * The client of a request that has waited may have given up, and written a newer value. The end
+   * of its connection follows the body, so it shows only after the next poll for I/O.
    */
   #deliverIfAdmitted(): void {
     if (this.#stage !== 'complete') return

@@ -2,7 +2,9 @@
 
 import type { SharedMessage } from '../rpc/message-parts.ts'
 
-/** The texts made from each body's buffer. A garbage collection drops those that no socket needs. */
+/**
+ * The texts made from each body's buffer. A garbage collection drops those that no socket needs.
+ */
 const TEXTS = new WeakMap<ArrayBufferLike, Map<string, WeakRef<ArrayBufferLike>>>()
 
 /**

@@ -177,7 +177,10 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
     this.#onPartial(0)
   }
 
-  /** A request announces no size, so a large one is an upload of the largest. `bytes` of it are in the transport. */
+  /**
+   * A request announces no size, so a large one is an upload of the largest. `bytes` of it are in
+   * the transport.
+   */
   #onPartial(bytes: number): void {
     const { uploads, maxBytes } = this.#limits
     const partialBytes = this.#objects.partialBytes + bytes

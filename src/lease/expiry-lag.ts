@@ -5,8 +5,9 @@
  *     ticks    │ │ │ │        pause        │ │ │ │ │ │ │ │ │ │ │ │ │
  *     expiry   ─────►┤ stays here          ├── an election timeout ──┤ catches up
  *
- * Expiry never passes the arrival of a renewal that awaits its confirmation. After a pause or a slow
- * confirmation, it also waits for the renewals that have queued up in sockets and on followers.
+ * Expiry never passes the arrival of a renewal that awaits its confirmation. After a pause or a
+ * slow confirmation, it also waits for the renewals that have queued up in sockets and on
+ * followers.
  *
  * That wait is counted in ticks, and a later pause does not restart it. So however often the leader
  * pauses, it expires a lease after running for an election timeout, plus one confirmation.

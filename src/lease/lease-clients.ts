@@ -14,7 +14,9 @@ export interface LeaseClient {
   readonly ageMs: number
 }
 
-/** The client that was granted a lease. A renewal may reach another member, so it does not count. */
+/**
+ * The client that was granted a lease. A renewal may reach another member, so it does not count.
+ */
 export interface Grantee {
   countLease(change: 1 | -1): void
 }

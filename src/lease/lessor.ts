@@ -9,8 +9,9 @@
  *                           demote
  *
  * Invariants: a demoted lessor has no deadlines and expires nothing; a finite deadline never
- * moves earlier; a lease that was reported as expired is never renewed. A queue entry may be earlier
- * than the real time and is corrected when it comes due, so a renewal does not have to reorder a queue.
+ * moves earlier; a lease that was reported as expired is never renewed. A queue entry may be
+ * earlier than the real time and is corrected when it comes due, so a renewal does not have to
+ * reorder a queue.
  */
 
 import { assert, failStop } from '../base/assert.ts'
@@ -18,7 +19,10 @@ import { Heap } from '../base/heap.ts'
 import type { Clock } from '../base/ports.ts'
 import type { Lease, LeaseObserver, LeaseTable } from './lease-table.ts'
 
-/** About 20 ms of work. Starting every timer at once would delay the first renewals after an election. */
+/**
+ * About 20 ms of work. Starting every timer at once would delay the first renewals after an
+ * election.
+ */
 export const TIMERS_PER_SLICE = 10_000
 
 export interface LessorOptions {
@@ -123,7 +127,8 @@ export class Lessor implements LeaseObserver {
 
   /**
    * Starts every lease's timer from its last checkpoint or its full TTL, plus an election timeout.
-   * Call this only after all entries of earlier terms are applied, and then `startTimers` on every tick.
+   * Call this only after all entries of earlier terms are applied, and then `startTimers` on every
+   * tick.
    */
   promote(epoch: number): void {
     assert(this.#epoch === undefined, 'only a demoted lessor is promoted')

@@ -22,7 +22,9 @@ export async function main(): Promise<number | undefined> {
   return undefined
 }
 
-/** Removes the variables that the launcher has set, so that a command's child does not inherit them. */
+/**
+ * Removes the variables that the launcher has set, so that a command's child does not inherit them.
+ */
 function takePresets(): Record<string, string | undefined> {
   const names = process.env[PRESETS]?.split(' ') ?? []
   const presets = Object.fromEntries(names.map((name) => [name, process.env[name]]))

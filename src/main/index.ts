@@ -18,8 +18,8 @@ async function run(): Promise<void> {
   const { guardExit } = await import('./runtime/process-exit.ts')
   guardExit()
   const { setFlagsFromString } = await import('node:v8')
-  // These flags have sized this thread's heap. They would also override the limits of other threads,
-  // and make V8 reject code that was compiled with other sizes.
+  // These flags have sized this thread's heap. They would also override the limits of other
+  // threads, and make V8 reject code that was compiled with other sizes.
   setFlagsFromString('--max-old-space-size=0')
   setFlagsFromString('--max-semi-space-size=0')
   // All functions of a request get hot at once. V8 would keep its compiler's memory, up to 20 MiB,

@@ -33,8 +33,8 @@ export class RunningServer {
   }
 
   /**
-   * Resolves when clients are served. A failed start closes what it opened, and can be retried. Nothing
-   * here exits the process.
+   * Resolves when clients are served. A failed start closes what it opened, and can be retried.
+   * Nothing here exits the process.
    */
   static async start(
     config: Config,
@@ -54,22 +54,24 @@ export class RunningServer {
       : started
   }
 
-  /** The time that a stop has waited for busy clients so far, plus its longest wait for the jobs. */
+  /**
+   * The time that a stop has waited for busy clients so far, plus its longest wait for the jobs.
+   */
   get extraStopMs(): number {
     return this.#drain.busyMs + (this.server.jobs.length > 0 ? JOB_STOP_MS : 0)
   }
 
   /**
-   * Transfers leadership, drains the calls in flight, and stops the member. Pass `false` to skip the
-   * transfer when all members stop at once.
+   * Transfers leadership, drains the calls in flight, and stops the member. Pass `false` to skip
+   * the transfer when all members stop at once.
    */
   stop(handsOver = true): Promise<void> {
     return (this.#stopped ??= this.#stop(handsOver))
   }
 
   /**
-   * Imitates SIGKILL: connections break, and leadership is not transferred. Cut the disk off first, or
-   * the member's last writes still reach it.
+   * Imitates SIGKILL: connections break, and leadership is not transferred. Cut the disk off first,
+   * or the member's last writes still reach it.
    */
   kill(): Promise<void> {
     return (this.#stopped ??= this.#kill())

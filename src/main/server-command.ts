@@ -66,7 +66,10 @@ export async function runServerCommand(
   }
 }
 
-/** A relaunch runs preloaded modules twice. That is worth it only if the heap would fill before the quota. */
+/**
+ * A relaunch runs preloaded modules twice. That is worth it only if the heap would fill before the
+ * quota.
+ */
 function shouldPutOffRelaunch({ quotaBackendBytes }: Config, missing: Environment): boolean {
   const isHeapTooSmall =
     'NODE_OPTIONS' in missing && heapLimitBytes() < heapBytesForKeys(quotaBackendBytes)
@@ -158,7 +161,9 @@ async function runServer(config: Config, log: Log, relaunch?: () => void): Promi
   if (process.stderr.isTTY && config.logFormat !== 'json') process.stderr.write(firstSteps(bound))
 }
 
-/** Sets the name that `top` and `pgrep` show on Linux. Setting `process.title` would hide the flags. */
+/**
+ * Sets the name that `top` and `pgrep` show on Linux. Setting `process.title` would hide the flags.
+ */
 function nameProcess(): void {
   writeFile('/proc/self/comm', 'quorate', { flag: 'r+' }, () => undefined)
 }

@@ -76,8 +76,8 @@ export class Shutdown {
 }
 
 /**
- * SIGHUP means that the terminal was closed, that log files were rotated, or that systemd reloads the
- * unit. This decides at startup, because a closed terminal no longer looks like a terminal.
+ * SIGHUP means that the terminal was closed, that log files were rotated, or that systemd reloads
+ * the unit. This decides at startup, because a closed terminal no longer looks like a terminal.
  */
 function stopsOnHangUp(outputs: readonly string[]): boolean {
   const hasLogFile = outputs.some((output) => output !== 'stdout' && output !== 'stderr')

@@ -1,7 +1,8 @@
 /**
  * Opens a member's disk, peers and sockets. If a step fails, it closes them in reverse order.
  *
- *   take addresses ─► open data directory ─► bootstrap ─► connect peers ─► listen ─► catch up ─► serve
+ *   take addresses ─► open data directory ─► bootstrap ─► connect peers ─► listen
+ *     ─► catch up ─► serve
  *
  * Invariant: the ports, the folders and the certificates are known to work before the search for a
  * cluster or the bootstrap begins, because both may change the membership.

@@ -51,7 +51,9 @@ export interface Surroundings {
   readonly pause?: Pause
   /** Returns the data directory if it holds no member yet. Undefined without a directory. */
   readonly vacantDirectory: (() => Promise<VacantDirectory | undefined>) | undefined
-  /** Returns the folder of an opened member, for its own small files. Undefined without a directory. */
+  /**
+   * Returns the folder of an opened member, for its own small files. Undefined without a directory.
+   */
   readonly memberFolder: (() => Promise<string>) | undefined
   readonly openStorage: (onFatal: (error: Error) => void) => Promise<StorageResult>
   readonly openTransport: (local: LocalMember) => Promise<OpenedTransport>

@@ -53,8 +53,8 @@ export async function cutOver(
 }
 
 /**
- * Returns the summary of a recorded cutover that the process `self` is to finish: its own, or one that
- * stopped before it enabled authentication.
+ * Returns the summary of a recorded cutover that the process `self` is to finish: its own, or one
+ * that stopped before it enabled authentication.
  */
 export async function unfinishedCutover(
   { to, cutsOver }: SessionParts,
@@ -69,7 +69,9 @@ export async function unfinishedCutover(
   throw new ImportOverError(STILL_OPEN)
 }
 
-/** This comes last: afterwards the target may refuse this process, which may have no login there. */
+/**
+ * This comes last: afterwards the target may refuse this process, which may have no login there.
+ */
 export async function enableAuth(to: EtcdClient): Promise<void> {
   await to.auth.authEnable({}).catch((error: unknown) => {
     // The target asks for a login, so an earlier attempt has succeeded.

@@ -1,6 +1,6 @@
 /**
- * Computes the changes that make a section of the target match the source. Both sides are walked once,
- * in key order:
+ * Computes the changes that make a section of the target match the source. Both sides are walked
+ * once, in key order:
  *
  *     source  a=1      c=3  d=4
  *     target  a=1  b=2 c=0

@@ -45,7 +45,9 @@ export function isPositionKey(key: Key): boolean {
   return key.startsWith(POSITION_PREFIX)
 }
 
-/** Derives the key from the sections, so that an import finds its position key by what it copies. */
+/**
+ * Derives the key from the sections, so that an import finds its position key by what it copies.
+ */
 export function positionKeyOf(sections: readonly Section[]): Key {
   const pairs = sections.map(({ from, to }) => [from, to])
   const hash = createHash('sha256').update(JSON.stringify(pairs)).digest('hex')

@@ -11,7 +11,7 @@ import { ALL_DATACENTERS, datacenterOfPrefix } from '../discovery/datacenters.ts
 import { SERVICE_PREFIX } from '../discovery/dns-name.ts'
 import { CHECKS, COPIED_CHECKS, COPIES } from '../discovery/service-keys.ts'
 
-/** Pairs of a prefix in another data centre and the prefix of its local copies. */
+/** Pairs of a prefix in another data center and the prefix of its local copies. */
 const COPIED = [
   [SERVICE_PREFIX, COPIES],
   [CHECKS, COPIED_CHECKS],
@@ -36,7 +36,7 @@ export function orderedSections(sections: readonly Section[]): readonly Section[
   return sections.toSorted((a, b) => (a.from < b.from ? -1 : 1))
 }
 
-/** Rejects copies of another data centre's services under a prefix where no lookup finds them. */
+/** Rejects copies of another data center's services under a prefix where no lookup finds them. */
 export function checkCopiesOfServices(sections: readonly Section[]): void {
   for (const { from, to } of sections) {
     for (const [source, copies] of COPIED) {

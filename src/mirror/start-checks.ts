@@ -25,7 +25,9 @@ import { TargetWriter } from './target-writer.ts'
 import { hasCode } from '../client/client-call.ts'
 import { STATUS } from '../rpc/status.ts'
 
-/** The clients have moved, or are about to. Copying again would undo their writes since the cutover. */
+/**
+ * The clients have moved, or are about to. Copying again would undo their writes since the cutover.
+ */
 export class ImportOverError extends Error {
   override readonly name = 'ImportOverError'
 }
@@ -161,7 +163,10 @@ async function refuseItself(
   }
 }
 
-/** Explains a permission error: the import needs the position key to resume and to tell clusters apart. */
+/**
+ * Explains a permission error: the import needs the position key to resume and to tell clusters
+ * apart.
+ */
 function needsPositionKey(flag: string): (error: unknown) => never {
   return (error) => {
     if (!hasCode(error, STATUS.PERMISSION_DENIED)) throw error

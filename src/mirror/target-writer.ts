@@ -1,7 +1,7 @@
 /**
- * The writing side of an import. Every transaction requires the position key to be unchanged since this
- * process wrote it, so requests still in flight have no effect once another connection or process
- * takes over.
+ * The writing side of an import. Every transaction requires the position key to be unchanged since
+ * this process wrote it, so requests still in flight have no effect once another connection or
+ * process takes over.
  */
 
 import { inBatches } from '../base/batches.ts'
@@ -30,7 +30,9 @@ const TXNS_AT_ONCE = 8
 
 const TAKEN = 'another import of the same keys has taken over'
 
-/** The position key has changed: another process took over, or a response from the target was lost. */
+/**
+ * The position key has changed: another process took over, or a response from the target was lost.
+ */
 export class PositionKeyChangedError extends Error {
   override readonly name = 'PositionKeyChangedError'
 }
@@ -95,7 +97,10 @@ export class TargetWriter {
     await this.#commitProgress([], { ...this.#progress, isOver: true, cutover })
   }
 
-  /** Splits operations into as few transactions as the limits allow, leaving room for the position key. */
+  /**
+   * Splits operations into as few transactions as the limits allow, leaving room for the position
+   * key.
+   */
   #split(operations: readonly RequestOpInput[]): RequestOpInput[][] {
     const limits = { maxItems: this.#session.maxTxnOps - 1, maxBytes: TXN_BYTES }
     return [...inBatches(operations, limits, sizeOf)]

@@ -1,6 +1,6 @@
 /**
- * Copies users, roles and permissions to the target. Passwords travel as hashes, which only a snapshot
- * of the source contains: it is saved in a temporary folder for a moment.
+ * Copies users, roles and permissions to the target. Passwords travel as hashes, which only a
+ * snapshot of the source contains: it is saved in a temporary folder for a moment.
  *
  * etcd ignores the hash in UserAdd and would store the empty password. Each user is therefore added
  * with a random password, and gets the hash from UserChangePassword.

@@ -1,24 +1,33 @@
 /**
- * Shortens the turns while a watcher is catching up. A connection gets at most one HTTP/2 window in each turn,
- * and that starts at 64 KiB. Some clients, such as grpc-js, never widen it. The member never
- * waits for a watcher: it applies the same entries, in more turns.
+ * Shortens the turns while a watcher is catching up. A connection gets at most one HTTP/2 window in
+ * each turn, and that starts at 64 KiB. Some clients, such as grpc-js, never widen it. The member
+ * never waits for a watcher: it applies the same entries, in more turns.
  *
- * Short turns can halve the writers' rate, and do not help a watcher on a slow link. So a stream gets them on
- * trial, and only while it keeps up with the writes.
+ * Short turns can halve the writers' rate, and do not help a watcher on a slow link. So a stream
+ * gets them on trial, and only while it keeps up with the writes.
  */
 
 import type { Watcher, WatcherStream } from './watcher.ts'
 
 /**
- * A turn applies this much for each such stream, so that a thousand of them do not hold up the writers.
- * It is far below a window, because a busy client takes several short turns to reopen one.
+ * A turn applies this much for each such stream, so that a thousand of them do not hold up the
+ * writers. It is far below a window, because a busy client takes several short turns to reopen one.
  */
 const SHARE_BYTES = 8 * 1024
-/** A trial lasts while this much is written. The stream passes if it takes this share of as many revisions. */
+/**
+ * A trial lasts while this much is written. The stream passes if it takes this share of as many
+ * revisions.
+ */
 const TRIAL = { bytes: 4 * 1024 * 1024, shareMin: 3 / 4 }
-/** The next trial waits for a multiple of the bytes since the stream last passed, so a hiccup costs it little. */
+/**
+ * The next trial waits for a multiple of the bytes since the stream last passed, so a hiccup costs
+ * it little.
+ */
 const BACKOFF = { factor: 3, bytesMax: 256 * 1024 * 1024 }
-/** Turns may be long for other reasons, so the share is at least the rate that clears the backlog in this time. */
+/**
+ * Turns may be long for other reasons, so the share is at least the rate that clears the backlog in
+ * this time.
+ */
 const BACKLOG_MS = 500
 /** A smaller backlog counts as this size, which gives a floor of 16 MiB a second. */
 const BACKLOG_BYTES_MIN = 8 * 1024 * 1024
@@ -72,7 +81,10 @@ export class ApplyPace {
     this.#readers.delete(stream)
   }
 
-  /** Returns the bytes of entries that this turn should apply, while `slowCount` watchers are behind. */
+  /**
+   * Returns the bytes of entries that this turn should apply, while `slowCount` watchers are
+   * behind.
+   */
   takeTurn(slowCount: number, unappliedBytes: number, nowMs: number): number {
     const minBytesPerMs = Math.max(unappliedBytes, BACKLOG_BYTES_MIN) / BACKLOG_MS
     const share = Math.max(this.#shareOf(slowCount), minBytesPerMs * (nowMs - this.#lastTurnAtMs))

@@ -77,7 +77,8 @@ export class CatchUpRound {
     this.#members = new Set(watchers)
     this.#group = new WatcherGroup()
     for (const watcher of watchers) this.#group.add(watcher)
-    // New writes may evict recent revisions from a full cache during the scan, so read them from disk too.
+    // New writes may evict recent revisions from a full cache during the scan, so read them from
+    // disk too.
     const isOutrun = first < recent.first && recent.isCrowded
     this.#historyEnd = isOutrun ? last : Math.min(last, recent.first - 1)
     this.#first = first
@@ -178,7 +179,10 @@ export class CatchUpRound {
     return this.#batch.get(revision)
   }
 
-  /** Takes a watcher whose next revision has been read, but not yet delivered. Returns false for any other. */
+  /**
+   * Takes a watcher whose next revision has been read, but not yet delivered. Returns false for any
+   * other.
+   */
   join(watcher: Watcher): boolean {
     if (watcher.next <= this.#position || watcher.next > (this.#partial?.revision ?? 0))
       return false

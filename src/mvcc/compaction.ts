@@ -1,7 +1,7 @@
 /**
  * The index compaction, which is the second half of a compaction. It walks the key index in slices,
- * and removes from the index and the backend every revision that reads at or after the target do not
- * need. It may be abandoned at any point, even by a crash; the next start resumes it.
+ * and removes from the index and the backend every revision that reads at or after the target do
+ * not need. It may be abandoned at any point, even by a crash; the next start resumes it.
  */
 
 import { assert } from '../base/assert.ts'

@@ -1,6 +1,7 @@
 /**
- * Refills a stream's queue from the revisions in memory, while its sender drains it. One turn may apply
- * many times the bytes of a queue, so a watcher that got one queue in each turn would fall ever further behind.
+ * Refills a stream's queue from the revisions in memory, while its sender drains it. One turn may
+ * apply many times the bytes of a queue, so a watcher that got one queue in each turn would fall
+ * ever further behind.
  */
 
 import type { RevisionEvents } from './recent-revisions.ts'

@@ -16,7 +16,9 @@ export interface RevisionEvents {
   readonly events: readonly WatchEvent[]
 }
 
-/** The objects of one change. They outweigh a short record, and fill the heap that the keys need. */
+/**
+ * The objects of one change. They outweigh a short record, and fill the heap that the keys need.
+ */
 const CHANGE_BYTES = 200
 
 /** A committed revision. Its events are built lazily, because most are never read. */

@@ -12,7 +12,8 @@
  * The scan starts at a random block. If the oldest were evicted, a client that repeatedly lists
  * more than fits would never get a hit. This way it mostly does, and other clients' records stay.
  *
- * `shrink` drops the blocks that have earned too few hits, so the cache is only as large as it helps.
+ * `shrink` drops the blocks that have earned too few hits, so the cache is only as large as it
+ * helps.
  *
  * A hash table maps revisions to locations. Each row has a few slots, and a new entry may overwrite
  * an old one; entries for evicted blocks are detected on lookup. When a row is full, new entries go

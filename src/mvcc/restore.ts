@@ -51,7 +51,10 @@ export interface SavedIndex {
   readonly lastRevision: number
 }
 
-/** With a `saved` index, reads only the records after it, and leaves any index compaction to the caller. */
+/**
+ * With a `saved` index, reads only the records after it, and leaves any index compaction to the
+ * caller.
+ */
 export async function restoreIndex(
   backend: Backend,
   marks: StoreMarks,
@@ -103,7 +106,9 @@ export class IndexRestore {
     this.#kv = new StoredFields()
   }
 
-  /** The new index shares its keys with the `replaced` one, because both are in memory for a while. */
+  /**
+   * The new index shares its keys with the `replaced` one, because both are in memory for a while.
+   */
   add(record: BackendRecord, replaced?: TreeIndex): void {
     const { revision, tombstone } = decodeRevision(record.key)
     if (revision.main > this.#marks.revision) {

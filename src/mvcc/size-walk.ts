@@ -1,7 +1,8 @@
 /**
  * Measures every stored version below a prefix, up to the revision at which the walk began, ordered
- * by key and then by age. The index has no sizes, so the walk reads each record. It skips the versions
- * that a compaction removes before it gets to them, so a caller that needs every key pins that revision.
+ * by key and then by age. The index has no sizes, so the walk reads each record. It skips the
+ * versions that a compaction removes before it gets to them, so a caller that needs every key pins
+ * that revision.
  */
 
 import { endOfPrefix } from '../base/key-range.ts'

@@ -130,7 +130,7 @@ export class Store {
 
   /**
    * Takes over the state of `restored`, which was built from the records that replaced this
-   * store's. `restored` must not be used afterwards. A running index compaction is cancelled.
+   * store's. `restored` must not be used afterwards. A running index compaction is canceled.
    *
    * The caller ensures that no pin is held and no multi-step read is running; a cursor, history or
    * hash that continues fails an assertion. It must also read nothing between replacing the records
@@ -420,7 +420,10 @@ export class Store {
     return hashStore(this, this.#backend, this.#hashes, revision, this.#guarded(onSlice))
   }
 
-  /** Hashes all stored records, including compacted ones that the index compaction has not discarded yet. */
+  /**
+   * Hashes all stored records, including compacted ones that the index compaction has not discarded
+   * yet.
+   */
   hashAll(onSlice: () => Promise<void>): Promise<number> {
     return hashAllRecords(this, this.#backend, this.#guarded(onSlice))
   }

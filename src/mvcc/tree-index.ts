@@ -156,9 +156,9 @@ export class TreeIndex {
   }
 
   /**
-   * Compacts keys >= start at `revision`, and calls `drop` for each revision removed. Stops after about
-   * `max` keys and revisions, but never within a key. Returns the key to resume at, or undefined
-   * after the last one.
+   * Compacts keys >= start at `revision`, and calls `drop` for each revision removed. Stops after
+   * about `max` keys and revisions, but never within a key. Returns the key to resume at, or
+   * undefined after the last one.
    */
   compact(start: Key, revision: number, max: number, drop: DropRevision): Key | undefined {
     const emptied: Key[] = []
@@ -174,7 +174,8 @@ export class TreeIndex {
         return false
       }
       work++
-      // An index compaction does not change whether a remaining key is live, or its newest revision.
+      // An index compaction does not change whether a remaining key is live, or its newest
+      // revision.
       const kept = this.#counted(heapBytesOf(index), compactKeyIndex(index, revision, dropAndCount))
       if (kept === undefined) emptied.push(key)
       return true

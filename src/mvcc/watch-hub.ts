@@ -9,10 +9,10 @@
  *
  * Synced watchers are notified on each commit, and only watchers of changed keys cost time. The
  * caller of `beginRound` feeds watchers that are behind from history. A full stream costs no extra
- * memory: its watchers keep their position and resume when it drains, at once if their next revisions
- * are in memory (queue-refill.ts). A watcher whose next revision
- * is compacted is cancelled with the compacted revision. Synced watchers of keys that a sweep
- * deletes are deferred until it is written (deferred-watchers.ts).
+ * memory: its watchers keep their position and resume when it drains, at once if their next
+ * revisions are in memory (queue-refill.ts). A watcher whose next revision is compacted is canceled
+ * with the compacted revision. Synced watchers of keys that a sweep deletes are deferred until it
+ * is written (deferred-watchers.ts).
  *
  * Invariants: commits have consecutive revisions; a synced watcher needs nothing at or below
  * `revision`; a stalled or starving one does.
@@ -40,11 +40,13 @@ import { WatcherGroup } from './watcher-group.ts'
 
 const NO_SWEEPS: readonly Sweep[] = []
 const UNLIMITED: WatchMemory = { spareBytes: Infinity, adjustShared: () => undefined }
-/** Events can be read again from history, so they take only this much of the account's spare memory. */
+/**
+ * Events can be read again from history, so they take only this much of the account's spare memory.
+ */
 const SPARE_SHARE = { queued: 1 / 4, deferred: 1 / 16 }
 /**
- * While no watcher is behind, only this many revisions stay in memory, for watches that follow a list.
- * More would outlive two scavenges, and then wait for a full collection.
+ * While no watcher is behind, only this many revisions stay in memory, for watches that follow a
+ * list. More would outlive two scavenges, and then wait for a full collection.
  */
 const SPARE_REVISIONS = 64
 
@@ -124,7 +126,10 @@ export class WatchHub {
     return this.#watcherCount - this.#syncedWatchers.size
   }
 
-  /** Returns the bytes of entries that the next Ready may apply (apply-pace.ts). Call it once for each. */
+  /**
+   * Returns the bytes of entries that the next Ready may apply (apply-pace.ts). Call it once for
+   * each.
+   */
   takeTurn(unappliedBytes: number, nowMs: number): number {
     return this.#pace.takeTurn(this.slowCount, unappliedBytes, nowMs)
   }
@@ -149,7 +154,10 @@ export class WatchHub {
     this.#onStarving = listener
   }
 
-  /** Calls `onOutput` whenever the stream's queue stops being empty, and `onFilling` when it gets full. */
+  /**
+   * Calls `onOutput` whenever the stream's queue stops being empty, and `onFilling` when it gets
+   * full.
+   */
   open(onOutput: () => void, onFilling?: () => void, account?: StreamAccount): WatchStream {
     const stream = new WatchStream(this.#host, onOutput, onFilling, account)
     this.#streams.add(stream)
@@ -207,7 +215,7 @@ export class WatchHub {
 
   /**
    * Must be called in the same turn in which the store adopts a snapshot. No watcher has seen the
-   * revisions in between, so each catches up from its own position, or is cancelled if that is
+   * revisions in between, so each catches up from its own position, or is canceled if that is
    * compacted in the new state. A running round holds no pin, so it reads only from memory, and
    * those revisions remain valid.
    */
@@ -326,7 +334,7 @@ export class WatchHub {
     }
   }
 
-  /** Sets the watcher's state from its position: cancelled as compacted, synced or starving. */
+  /** Sets the watcher's state from its position: canceled as compacted, synced or starving. */
   #classify(watcher: Watcher): void {
     if (watcher.next < this.#store.compactedRevision) {
       watcher.state = 'starving'

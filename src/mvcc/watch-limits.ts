@@ -32,7 +32,9 @@ export const WATCH_LIMITS: WatchLimits = {
 /** The member's memory, as the hub sees it. */
 export interface WatchMemory {
   readonly spareBytes: number
-  /** The share of its usual size that a batch of history may have. It falls while memory is tight. */
+  /**
+   * The share of its usual size that a batch of history may have. It falls while memory is tight.
+   */
   readonly cacheShare?: number
   adjustShared(bytes: number): void
 }

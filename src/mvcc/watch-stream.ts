@@ -36,7 +36,9 @@ export interface StreamHost {
   readonly revision: number
   readonly limits: WatchLimits
   readonly shared: SharedEventTable
-  /** The newest small output that cannot grow. Streams with the same watch queue the same object. */
+  /**
+   * The newest small output that cannot grow. Streams with the same watch queue the same object.
+   */
   lastOutput: EventsOutput | undefined
   /** Whether this many more bytes fit within the limit for all streams. */
   hasRoom(bytes: number): boolean

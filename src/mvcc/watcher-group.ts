@@ -47,7 +47,10 @@ export class WatcherGroup {
     if (known?.size === 0) this.#points.delete(range.key)
   }
 
-  /** Returns the watchers of the key, in one set for each range. The sets follow changes to the group. */
+  /**
+   * Returns the watchers of the key, in one set for each range. The sets follow changes to the
+   * group.
+   */
   matching(key: Key): readonly ReadonlySet<Watcher>[] {
     const points = this.#points.get(key)
     const found: ReadonlySet<Watcher>[] = points === undefined ? [] : [points]

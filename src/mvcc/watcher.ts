@@ -43,7 +43,9 @@ export class Watcher {
    * instead if it is greater, so a commit need not touch the watchers of other keys.
    */
   next: number
-  /** Whether it has needed a catch-up round since it was last synced. A mere stall does not count. */
+  /**
+   * Whether it has needed a catch-up round since it was last synced. A mere stall does not count.
+   */
   isBehind: boolean
   /** The watcher's last queued output, as long as events may be appended to it. */
   tail: EventsOutput | undefined

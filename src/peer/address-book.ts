@@ -15,7 +15,9 @@ import type { MemberId } from '../raft/types.ts'
 import { peerAddressOf } from './peer-address.ts'
 import type { Peer } from './ports.ts'
 
-/** The limit on peers that are known only by their hello. It exceeds the size of any real cluster. */
+/**
+ * The limit on peers that are known only by their hello. It exceeds the size of any real cluster.
+ */
 const STRANGERS_MAX = 16
 
 /** This member's URLs according to its settings. */

@@ -1,5 +1,6 @@
 /**
- * The limits that close a peer connection when exceeded. docs/internals/bounds.md lists their values.
+ * The limits that close a peer connection when exceeded. docs/internals/bounds.md lists their
+ * values.
  *
  * Each limit must lie above what healthy members do:
  *

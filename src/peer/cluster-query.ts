@@ -2,8 +2,8 @@
  * Lets a joining member, which has no identity yet, ask an existing member to describe the cluster.
  * The query goes to one address and is never forwarded.
  *
- *     answer: ['ok', [clusterId, [[id, name, [peerUrl…], [clientUrl…], isLearner] …], [removedId…]]]
- *             or [refusal]
+ *     answer: ['ok', [clusterId, [member…], [removedId…]]], or [refusal]
+ *     member: [id, name, [peerUrl…], [clientUrl…], isLearner]
  */
 
 import type { Clock } from '../base/ports.ts'

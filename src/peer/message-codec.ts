@@ -3,7 +3,7 @@
  * its tag. `from` and `to` are not sent, because the handshake established them.
  *
  *     MsgApp            [1, term, index, logTerm, commit, runs, [data…]]
- *         runs: [count, term, type, …] one triple for neighbours of equal term and type
+ *         runs: [count, term, type, …] one triple for neighbors of equal term and type
  *     MsgAppResp        [2, term, index, reject, rejectHint, logTerm]
  *     MsgVote           [3, term, index, logTerm, transfer]      MsgPreVote      [4, …]
  *     MsgVoteResp       [5, term, reject, commit, commitTerm]    MsgPreVoteResp  [6, …]
@@ -15,7 +15,8 @@
  *     MsgReadIndexResp  [12, term, index, context]
  *     MsgTimeoutNow     [13, term]
  *     MsgSnap           [14, term, index, indexTerm, voters, [], learners, [], false]
- *                       only at the head of a snapshot; the constants are unused fields of joint consensus
+ *                       only at the head of a snapshot; the constants are
+ *                       unused fields of joint consensus
  *
  *     entry types: 0 EntryNormal, 1 EntryConfChange
  *

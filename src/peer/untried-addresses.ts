@@ -29,7 +29,9 @@ export class UntriedAddresses {
     this.#reached = address
   }
 
-  /** Gives up the address that was reached last. Returns whether there was one, and others are left. */
+  /**
+   * Gives up the address that was reached last. Returns whether there was one, and others are left.
+   */
   advance(): boolean {
     const before = this.#untried ?? []
     const left = before.filter(({ address }) => address !== this.#reached)

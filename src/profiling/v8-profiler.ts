@@ -25,7 +25,9 @@ export class V8Profiler {
     return profiler
   }
 
-  /** Estimates how long a profile blocks the thread: V8 goes through the whole heap for either kind. */
+  /**
+   * Estimates how long a profile blocks the thread: V8 goes through the whole heap for either kind.
+   */
   get pauseMs(): number {
     return (getHeapStatistics().used_heap_size / 2 ** 20) * PAUSE_MS_PER_MIB
   }

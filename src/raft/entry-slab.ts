@@ -6,8 +6,8 @@ const SLAB_BYTES = 32 * 1024
 const PACKED_BYTES_MAX = SLAB_BYTES / 2
 
 /**
- * Packs the data of cached entries together. An entry arrives as a view of a larger buffer, such as a
- * socket's read or a slab of Node's pool, and would keep all of that alive.
+ * Packs the data of cached entries together. An entry arrives as a view of a larger buffer, such as
+ * a socket's read or a slab of Node's pool, and would keep all of that alive.
  */
 export class EntrySlab {
   #bytes = new Uint8Array(0)

@@ -26,7 +26,10 @@ export function forgetLeader(raft: RaftState, id: MemberId): void {
   if (!answerIgnoredPreVote(raft)) campaignIfDue(raft)
 }
 
-/** Answers a pre-vote that arrived while this member still heard its leader. Returns whether there was one. */
+/**
+ * Answers a pre-vote that arrived while this member still heard its leader. Returns whether there
+ * was one.
+ */
 export function answerIgnoredPreVote(raft: RaftState): boolean {
   const message = raft.unansweredPreVote
   raft.unansweredPreVote = undefined

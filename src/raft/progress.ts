@@ -35,7 +35,9 @@ export class ReplicationProgress {
   ackedCommit = 0
   /** In StateSnapshot: the tick at which the member had received the whole snapshot. */
   snapshotSentTick: number | undefined
-  /** In StateSnapshot: the snapshot has at least this index, and the MsgApps before it ended below. */
+  /**
+   * In StateSnapshot: the snapshot has at least this index, and the MsgApps before it ended below.
+   */
   #snapshotFloor = 0
   /** A read of its next entries is in flight. That may outlast a state or a term. */
   isFetching = false

@@ -170,7 +170,10 @@ export class RaftLog {
     return this.#entries[index - this.#evicted - 1]
   }
 
-  /** Whether a log that has an entry of `term` at `index` agrees with this one up to there (Raft §5.3). */
+  /**
+   * Whether a log that has an entry of `term` at `index` agrees with this one up to there (Raft
+   * §5.3).
+   */
   matches(index: number, term: number): boolean {
     return this.term(index) === term && !this.#isUnsettled(index)
   }
@@ -321,7 +324,10 @@ export class RaftLog {
     this.#applied = index
   }
 
-  /** Once the applied entries exceed `maxBytes`, evicts down to half of that, to do it rarely. Packs the rest. */
+  /**
+   * Once the applied entries exceed `maxBytes`, evicts down to half of that, to do it rarely. Packs
+   * the rest.
+   */
   shrinkCache(maxBytes: number): void {
     if (this.#cachedBytes > maxBytes) this.#evict(this.#applied, maxBytes / 2)
     const end = this.#applied - this.#evicted

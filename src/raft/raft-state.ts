@@ -108,9 +108,14 @@ export abstract class RaftState {
   transferTicks = 0
   /** Ticks until this member campaigns to replace a leader whose process has exited. */
   ticksToCampaign = Infinity
-  /** The latest pre-vote that was ignored because of leader stickiness. A tick drops it if the leader was heard. */
+  /**
+   * The latest pre-vote that was ignored because of leader stickiness. A tick drops it if the
+   * leader was heard.
+   */
   unansweredPreVote: MsgVote | undefined
-  /** The leader has asked for an election that has to wait for a membership change to be applied. */
+  /**
+   * The leader has asked for an election that has to wait for a membership change to be applied.
+   */
   campaignDue = false
 
   /** After resigning, this member starts no election of its own before this tick. */

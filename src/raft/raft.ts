@@ -51,7 +51,9 @@ const FROM_LEADER: ReadonlySet<MessageType> = new Set([
 
 /** In election timeouts. It leaves the others time for a second round after a split vote. */
 const ABSTENTION = 5
-/** In election timeouts. A forwarded read takes two round trips, each of which may take about one. */
+/**
+ * In election timeouts. A forwarded read takes two round trips, each of which may take about one.
+ */
 const READ_LIFETIME = 5
 
 export class Raft extends RaftState {

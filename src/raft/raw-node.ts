@@ -230,14 +230,16 @@ export class RawNode {
   }
 
   /**
-   * Reports the result of sending a snapshot to a member of Ready.snapshotsToSend. `ok` means that it
-   * has received all of it. A stale report is harmless.
+   * Reports the result of sending a snapshot to a member of Ready.snapshotsToSend. `ok` means that
+   * it has received all of it. A stale report is harmless.
    */
   reportSnapshot(id: MemberId, ok: boolean): void {
     reportSnapshot(this.#raft, id, ok)
   }
 
-  /** Passes the result of a read. If it failed, compact the log beyond it first, and pass nothing. */
+  /**
+   * Passes the result of a read. If it failed, compact the log beyond it first, and pass nothing.
+   */
   fetched(request: LogFetch, entries: readonly Entry[]): void {
     onFetched(this.#raft, request, entries)
   }
@@ -302,8 +304,8 @@ export class RawNode {
 
   /**
    * With `mayDelayCommit`, followers that have all entries get the commit index only with the next
-   * entries or after sendDelayedCommit(). It is never delayed for a membership change, or for a follower
-   * whose proposal or read waits for it. Raft knows nothing about their watches.
+   * entries or after sendDelayedCommit(). It is never delayed for a membership change, or for a
+   * follower whose proposal or read waits for it. Raft knows nothing about their watches.
    * `applyBytes` lowers the limit on this Ready's committed entries.
    */
   ready(mayDelayCommit = false, applyBytes = Infinity): Ready {

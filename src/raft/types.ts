@@ -10,7 +10,9 @@ export type MemberId = string
 
 export const NO_MEMBER: MemberId = ''
 
-/** EntryConfChange carries an encoded membership change; an empty EntryNormal is a leader's no-op. */
+/**
+ * EntryConfChange carries an encoded membership change; an empty EntryNormal is a leader's no-op.
+ */
 export type EntryType = 'EntryNormal' | 'EntryConfChange'
 
 export interface Entry {
@@ -204,7 +206,10 @@ export interface Append {
   readonly hardState?: HardState
 }
 
-/** A request for the entries from `first` on, for the follower `to`. Any number up to `last` will do. */
+/**
+ * A request for the entries from `first` on, for the follower `to`. Any number up to `last` will
+ * do.
+ */
 export interface LogFetch {
   readonly to: MemberId
   readonly first: number

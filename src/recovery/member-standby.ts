@@ -1,4 +1,6 @@
-/** --standby-of: the member creates the standby, follows the source while it leads, and promotes. */
+/**
+ * --standby-of: the member creates the standby, follows the source while it leads, and promotes.
+ */
 
 import { randomUUID } from 'node:crypto'
 import type { Logger } from '../base/ports.ts'
@@ -50,7 +52,9 @@ export class MemberStandby {
     }
   }
 
-  /** The first member copies the source once all are empty, and waits for it as long as it takes. */
+  /**
+   * The first member copies the source once all are empty, and waits for it as long as it takes.
+   */
   seed(signal: AbortSignal, backup: StartParts | undefined): Seed {
     const fill: Seed['fill'] = async (identityOf) => {
       const identity = identityOf(randomUUID())

@@ -13,9 +13,15 @@ export interface MemberCalls extends MemberPolls, TailCalls {
   confirmedFacts(): Promise<OwnFacts | undefined>
   /** Returns the time of a revision, if the member knows it. */
   timeOf(revision: number): number | undefined
-  /** Records the member's repository in the cluster. This and the next two resolve with whether they could. */
+  /**
+   * Records the member's repository in the cluster. This and the next two resolve with whether they
+   * could.
+   */
   useRepository(use: Partial<PlaceUse>): Promise<boolean>
-  /** Records the loss of that repository, and fences a cluster that lacks writes and has not begun to serve. */
+  /**
+   * Records the loss of that repository, and fences a cluster that lacks writes and has not begun
+   * to serve.
+   */
   onReplaced(repositoryId: string, lacksWrites: boolean): Promise<boolean>
   liftFence(): Promise<boolean>
   /** Asks the other members that have started. */

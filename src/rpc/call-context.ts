@@ -29,6 +29,9 @@ export interface CallContext {
   reserve?(bytes: number, expectedBytes: number): void
   /** Whether memory is reserved for the response, as it is when a call runs again. */
   readonly hasReserved?: boolean | undefined
-  /** Set while the call is traced. Receives the stages of each read or write, and when the last ended. */
+  /**
+   * Set while the call is traced. Receives the stages of each read or write, and when the last
+   * ended.
+   */
   onStages?: ((stages: Readonly<Record<string, number>>, endMs: number) => void) | undefined
 }

@@ -1,6 +1,7 @@
 /**
  * The state of one call, shared by all engines and call kinds: decoding and encoding, mapping
- * failures to a status, cancel listeners, its charge in the client account, and notifying the observer.
+ * failures to a status, cancel listeners, its charge in the client account, and notifying the
+ * observer.
  *
  * Invariant: a call finishes exactly once. Later events have no effect.
  */

@@ -80,7 +80,9 @@ export function failClient(account: Account, error: unknown): void {
   boundary.guard.fail(boundary.socket, error)
 }
 
-/** Reports a handler's exception. The connection is intact, so the caller fails only the request. */
+/**
+ * Reports a handler's exception. The connection is intact, so the caller fails only the request.
+ */
 export function reportBug(
   account: Account,
   error: unknown,

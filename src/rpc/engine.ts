@@ -203,7 +203,7 @@ export const ENGINE_DEFAULTS = {
   keepaliveMinTimeMs: 5000,
 } as const
 
-/** A gRPC server for connections that a listener has accepted and recognised as HTTP/2. */
+/** A gRPC server for connections that a listener has accepted and recognized as HTTP/2. */
 export interface Engine {
   /**
    * Takes ownership of a connection whose already-read bytes were put back with `unshift`. The

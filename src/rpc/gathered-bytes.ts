@@ -18,7 +18,10 @@ export class GatheredBytes {
     return this.#bytes.subarray(0, this.#size)
   }
 
-  /** Keeps the first chunk without copying, since most bodies have only one. `maxBytes` is the final size at most. */
+  /**
+   * Keeps the first chunk without copying, since most bodies have only one. `maxBytes` is the final
+   * size at most.
+   */
   add(piece: Buffer, maxBytes = Infinity): void {
     const start = this.#size
     this.#size += piece.length

@@ -16,7 +16,9 @@ import { accountOf } from './socket-accounts.ts'
 import { STATUS, StatusError } from './status.ts'
 import { guardMethods } from './client-boundary.ts'
 
-/** A paused stream still receives its flow-control window, which node:http2 leaves at the default. */
+/**
+ * A paused stream still receives its flow-control window, which node:http2 leaves at the default.
+ */
 const WINDOW_BYTES = 64 * 1024
 
 /** Private grpc-js members with no public equivalent. A test fails if they disappear. */
@@ -55,7 +57,10 @@ class GrpcJsUpload implements Uploader {
     this.account = accountOf(call.stream.session?.socket ?? call)
   }
 
-  /** Charges the objects of grpc-js too, because a unary call has no other charge until its request is complete. */
+  /**
+   * Charges the objects of grpc-js too, because a unary call has no other charge until its request
+   * is complete.
+   */
   start(): void {
     this.account.reserve('held', CALL_BYTES)
     this.#call.stream.on('data', this.#onData).on('finish', this.#stop).on('close', this.#stop)
@@ -94,7 +99,10 @@ class GrpcJsUpload implements Uploader {
     this.#hasPaused = true
   }
 
-  /** Moves the received chunks into one buffer. glibc returns a large one to the system, but keeps small ones. */
+  /**
+   * Moves the received chunks into one buffer. glibc returns a large one to the system, but keeps
+   * small ones.
+   */
   #joinChunks(): void {
     const { decoder } = this.#call
     const body = (this.#body ??= Buffer.allocUnsafeSlow(decoder.readMessageSize))
@@ -119,7 +127,9 @@ class GrpcJsUpload implements Uploader {
     this.#body = undefined
   }
 
-  /** A client may keep its stream open after the status, and grpc-js would keep the partial request. */
+  /**
+   * A client may keep its stream open after the status, and grpc-js would keep the partial request.
+   */
   readonly #stop = (): void => {
     this.#call.stream.removeAllListeners('data').off('finish', this.#stop).off('close', this.#stop)
     this.account.release('held', CALL_BYTES)

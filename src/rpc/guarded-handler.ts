@@ -1,6 +1,6 @@
 /**
- * The boundary between an HTTP handler and its transport, for HTTP/1.1, HTTP/2 and WebSockets alike.
- * An exception on either side closes the connection, and never reaches the other side.
+ * The boundary between an HTTP handler and its transport, for HTTP/1.1, HTTP/2 and WebSockets
+ * alike. An exception on either side closes the connection, and never reaches the other side.
  */
 
 import type { ConnectionAccount } from '../memory/connection-account.ts'

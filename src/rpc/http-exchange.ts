@@ -53,7 +53,9 @@ export interface HttpRequest {
 
 /** The request body in chunks, which the handler may keep. Pausing it applies backpressure. */
 export interface HttpBody extends RequestStream<Buffer> {
-  /** For a WebSocket, whose chunks are whole messages: reports how much of the next one has arrived. */
+  /**
+   * For a WebSocket, whose chunks are whole messages: reports how much of the next one has arrived.
+   */
   onPartial?(listener: (bytes: number) => void): void
 }
 
@@ -82,7 +84,9 @@ export interface HttpResponse {
   cut(): void
 }
 
-/** An exception closes the client's connection. A handler passes that of a promise to `failClient`. */
+/**
+ * An exception closes the client's connection. A handler passes that of a promise to `failClient`.
+ */
 export type HttpHandler = (request: HttpRequest, body: HttpBody, response: HttpResponse) => void
 
 export interface HttpReply {
@@ -141,8 +145,8 @@ export function sendInPieces(
 }
 
 /**
- * Sends a reply that must not wait for a pool, and charges a large one until the client has read it.
- * A client that has left others unread gets `refusal` instead while there is no room.
+ * Sends a reply that must not wait for a pool, and charges a large one until the client has read
+ * it. A client that has left others unread gets `refusal` instead while there is no room.
  */
 export function sendReplyIfRoom(
   request: HttpRequest,

@@ -155,7 +155,8 @@ class NodeHttpResponse implements HttpResponse {
     const response = this.#response as ServerResponse
     if (bytes === undefined) response.end()
     else response.end(bytes)
-    // Discard the rest of the request. A paused socket would keep its buffers, and miss its client's end.
+    // Discard the rest of the request. A paused socket would keep its buffers, and miss its
+    // client's end.
     if (response.req.isPaused()) response.req.removeAllListeners('data').resume()
   }
 

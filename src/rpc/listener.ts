@@ -9,8 +9,8 @@
  *
  * If plaintext and TLS share an address, the first bytes distinguish those too.
  *
- * Every socket has an error listener and a guard (client-boundary.ts) from the start, so one client's
- * errors never affect another.
+ * Every socket has an error listener and a guard (client-boundary.ts) from the start, so one
+ * client's errors never affect another.
  */
 
 import { once } from 'node:events'

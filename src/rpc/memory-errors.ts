@@ -6,10 +6,15 @@ import { STATUS, StatusError } from './status.ts'
 export const OUT_OF_MEMORY =
   'the member is short of memory, and refuses clients that grow; close unused connections, streams and watches, or send fewer calls at once'
 
-/** Clients repeat a read or a stream on another member after UNAVAILABLE, and give up on other codes. */
+/**
+ * Clients repeat a read or a stream on another member after UNAVAILABLE, and give up on other
+ * codes.
+ */
 export const BUSY = new StatusError(STATUS.UNAVAILABLE, OUT_OF_MEMORY)
 
-/** etcd's Go client repeats a write only after this text, which tells it that the write did not run. */
+/**
+ * etcd's Go client repeats a write only after this text, which tells it that the write did not run.
+ */
 const NOT_RUN = new StatusError(STATUS.UNAVAILABLE, 'there is no connection available')
 
 type RefusedCall = Pick<CallContext, 'metadata'>
@@ -18,7 +23,10 @@ export function isFromGoClient(call: RefusedCall | undefined): boolean {
   return call?.metadata('client-api-version') !== undefined
 }
 
-/** Returns the error that makes a client try another member. Use it only for a call that has not run. */
+/**
+ * Returns the error that makes a client try another member. Use it only for a call that has not
+ * run.
+ */
 export function refusalOf(
   method: { readonly kind: string; readonly isRead?: unknown },
   call: RefusedCall | undefined,

@@ -27,7 +27,10 @@ export function closeSoon(account: ConnectionAccount): void {
   setTimeout(() => account.disconnect(), account.hasRoom() ? LINGER_MS : 0).unref()
 }
 
-/** Closes a connection on which the server has sent nothing. Its client reads the reason even after a reset. */
+/**
+ * Closes a connection on which the server has sent nothing. Its client reads the reason even after
+ * a reset.
+ */
 export function turnAway(socket: Socket, protocol: Protocol, refusal: ConnectionRefusal): void {
   const reason = REASONS[refusal]
   const bytes = { tls: () => TLS_ALERT, http1: httpError, http2: goAway }[protocol](reason)

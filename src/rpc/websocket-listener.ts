@@ -179,7 +179,9 @@ class WebSocketExchange implements HttpBody, HttpResponse {
     this.#socket.destroy()
   }
 
-  /** Sends an ordinary response. Further input is discarded, so that the client's end is noticed. */
+  /**
+   * Sends an ordinary response. Further input is discarded, so that the client's end is noticed.
+   */
   #refuse(status: number, headers: HttpHeaders): void {
     this.#socket.on('drain', () => this.#drainListener?.()).resume()
     const lines = Object.entries({ ...headers, connection: 'close' })

@@ -1,6 +1,6 @@
 /**
- * Stops a member with one sentence just before its keys would make V8 abort the process. The NOSPACE
- * alarm comes much earlier, so these are keys that were accepted with a larger heap.
+ * Stops a member with one sentence just before its keys would make V8 abort the process. The
+ * NOSPACE alarm comes much earlier, so these are keys that were accepted with a larger heap.
  */
 
 import type { HeapUsage } from '../base/ports.ts'

@@ -1,7 +1,8 @@
 /**
- * Background jobs: work that no client waits for. A job handles the failures that it expects by backing
- * off. Any other failure is final: the job never runs again, and its JobError is left unhandled, which
- * stops the process. The log has every acknowledged write, so a restart loses nothing.
+ * Background jobs: work that no client waits for. A job handles the failures that it expects by
+ * backing off. Any other failure is final: the job never runs again, and its JobError is left
+ * unhandled, which stops the process. The log has every acknowledged write, so a restart loses
+ * nothing.
  */
 
 import { reasonOf } from '../base/reason.ts'
@@ -14,8 +15,8 @@ class JobError extends Error {
 }
 
 /**
- * Runs one piece of background work. `name` completes "… failed", as in "the checkpoint". A failure reaches
- * the process whether or not anybody waits for the result.
+ * Runs one piece of background work. `name` completes "… failed", as in "the checkpoint". A failure
+ * reaches the process whether or not anybody waits for the result.
  */
 export function inBackground(name: string, work: Promise<unknown>): void {
   work.catch((cause: unknown) => {

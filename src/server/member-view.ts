@@ -1,4 +1,6 @@
-/** The read-only side of a member, for the products built on top: gateway, discovery and console. */
+/**
+ * The read-only side of a member, for the products built on top: gateway, discovery and console.
+ */
 
 import type { Clock } from '../base/ports.ts'
 import type { Commit } from '../mvcc/store.ts'

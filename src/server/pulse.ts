@@ -1,6 +1,6 @@
 /**
- * Ticks a member on every heartbeat, and measures how late each tick is. A single member ticks less often while nothing is due, because
- * ticks account for most of an idle server's CPU time.
+ * Ticks a member on every heartbeat, and measures how late each tick is. A single member ticks less
+ * often while nothing is due, because ticks account for most of an idle server's CPU time.
  */
 
 import type { Clock } from '../base/ports.ts'

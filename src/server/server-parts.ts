@@ -65,7 +65,10 @@ import type { MemoryLimits } from '../memory/policy.ts'
 /** As in etcd, a request may take this long plus two election timeouts. */
 const REQUEST_BASE_TIMEOUT_MS = 5000
 const LEASE_CHECKPOINT_MS = 300_000
-/** The metrics ports have memory of their own, so that no client locks a probe out: 100 TLS connections at least. */
+/**
+ * The metrics ports have memory of their own, so that no client locks a probe out: 100 TLS
+ * connections at least.
+ */
 const MONITORS_SHARE = 1 / 16
 const UNKNOWN_HEAP = {
   limitBytes: Infinity,

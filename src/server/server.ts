@@ -135,7 +135,9 @@ export class MemberServer {
     return services.methods().map((method) => guard.guard(method, () => SERVER.identity))
   }
 
-  /** Puts a method that is not part of gRPC, such as one of the console's, behind the same checks. */
+  /**
+   * Puts a method that is not part of gRPC, such as one of the console's, behind the same checks.
+   */
   intercept(method: ServiceMethod): Method {
     return intercept(method, { ...this.#interceptors, times: undefined })
   }
@@ -179,7 +181,9 @@ export class MemberServer {
     this.#parts.services.standby.promoter = promoter
   }
 
-  /** Makes the response to a promotion or a fence wait until the backup has the cluster's new role. */
+  /**
+   * Makes the response to a promotion or a fence wait until the backup has the cluster's new role.
+   */
   noteRoleWith(note: () => Promise<void>): void {
     this.#parts.services.noteRole = note
   }
@@ -194,7 +198,9 @@ export class MemberServer {
     return this.#parts.leaseLoop.hasExpired
   }
 
-  /** Transfers leadership, which saves the cluster an election timeout. False if nobody took over. */
+  /**
+   * Transfers leadership, which saves the cluster an election timeout. False if nobody took over.
+   */
   handOver(): Promise<boolean> {
     return this.#parts.leadership.handOver(HAND_OVER_LIMIT_MS)
   }
@@ -205,7 +211,9 @@ export class MemberServer {
     this.#parts.services.endStreams()
   }
 
-  /** Call this after closing the listeners. It takes a last checkpoint, which shortens the restart. */
+  /**
+   * Call this after closing the listeners. It takes a last checkpoint, which shortens the restart.
+   */
   async stop(): Promise<void> {
     const { services, leaseLoop, consensus, stateGuard, startup, upkeep } = this.#parts
     this.#isStopped = true

@@ -18,11 +18,13 @@ export interface SupervisedJob {
   readonly name: string
   /** Asked at each of the member's ticks. The run is aborted when this turns false. */
   readonly isDue: () => boolean
-  /** After a rejection, the job counts as failing until a later run clears the problem or resolves. */
+  /**
+   * After a rejection, the job counts as failing until a later run clears the problem or resolves.
+   */
   readonly run: (signal: AbortSignal, setProblem: SetProblem) => Promise<void>
   /**
-   * Called when the member begins to stop. A job that has it gets a last run if it is due at the end,
-   * however short its turn was.
+   * Called when the member begins to stop. A job that has it gets a last run if it is due at the
+   * end, however short its turn was.
    */
   readonly onStopping?: () => void
   /** While this is true, a member that starts serves no clients. See `awaitJobs`. */

@@ -5,7 +5,9 @@ import { DialError } from '../client/dial-errors.ts'
 import { isStaleLogin } from '../client/retry-policy.ts'
 import { CallFailure } from './ports.ts'
 
-/** Makes every call name its cluster when it fails. A call runs again if `recovers` returns true. */
+/**
+ * Makes every call name its cluster when it fails. A call runs again if `recovers` returns true.
+ */
 export function withFailures<Calls extends object>(
   side: 'source' | 'standby',
   calls: Calls,

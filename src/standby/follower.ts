@@ -149,7 +149,8 @@ export class Follower {
     const step = (run: () => Promise<void>) => this.#repeat(() => run().then(() => 'done'), signal)
     const lag = new Lag(nowMs)
     const comparedRevision = replicator.revision
-    // The first sample prints the distance to the source's compaction, so that must be known by then.
+    // The first sample prints the distance to the source's compaction, so that must be known by
+    // then.
     await step(() => this.#copyCompaction(replicator))
     start(() => this.#sample(replicator, lag))
     // The standby must not be recorded as in step before its users are known to be equal.

@@ -14,8 +14,8 @@ export function keyChangeOf({ key, isDeletion, record }: FeedChange): KeyChangeI
 }
 
 /**
- * Sends runs of deletions as ranges or as a lease, so that the standby can sweep them and any number
- * of them fits in an entry. The standby must be at the revision before these changes.
+ * Sends runs of deletions as ranges or as a lease, so that the standby can sweep them and any
+ * number of them fits in an entry. The standby must be at the revision before these changes.
  */
 export async function condensedChanges(
   standby: Pick<StandbyCluster, 'count' | 'leaseOf'>,

@@ -9,7 +9,9 @@ import type { Probe, Source, StandbyPorts } from './ports.ts'
 
 const NONE: MemberAddresses = { urls: [] }
 
-/** Returns the addresses that are all closed only if every member has stopped. The source must run. */
+/**
+ * Returns the addresses that are all closed only if every member has stopped. The source must run.
+ */
 export async function findMemberAddresses(
   source: Source,
   sourceId: string,

@@ -3,10 +3,10 @@
  *
  *     prepare ─► catch up ─► fence the source ─► copy the rest ─► compare ─► promote
  *
- * Invariant: the source is fenced whenever the standby accepts writes. Each attempt has a number and
- * a fence of its own, and only the newest attempt can succeed. A fence is lifted only if its attempt
- * never asked for the promotion, or a later attempt has started. So a request that is still in
- * flight, or a second `quorate promote`, cannot leave two clusters that accept writes.
+ * Invariant: the source is fenced whenever the standby accepts writes. Each attempt has a number
+ * and a fence of its own, and only the newest attempt can succeed. A fence is lifted only if its
+ * attempt never asked for the promotion, or a later attempt has started. So a request that is still
+ * in flight, or a second `quorate promote`, cannot leave two clusters that accept writes.
  */
 
 import { assert } from '../base/assert.ts'
@@ -100,7 +100,7 @@ class Attempt {
   #hasAskedForFence = false
   /** Requests for the fence that got no response, and may still arrive. */
   #unansweredFences = 0
-  /** A request to promote was sent, and no later attempt has cancelled it. */
+  /** A request to promote was sent, and no later attempt has canceled it. */
   #hasAskedForPromotion = false
 
   constructor(ports: StandbyPorts, interrupted: AbortSignal) {

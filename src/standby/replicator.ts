@@ -44,7 +44,9 @@ export class Replicator {
   readonly #ports: StandbyPorts
   readonly #signal: AbortSignal
   #hasComparedUsers = false
-  /** Ends this replicator's work, because its watch is past the revisions that the standby lacks. */
+  /**
+   * Ends this replicator's work, because its watch is past the revisions that the standby lacks.
+   */
   #wentBack: StandbyWentBack | undefined
   /** Leases that the standby probably has. */
   #leases = new Set<bigint>()

@@ -152,8 +152,8 @@ export async function runningMembers(
 }
 
 /**
- * A member that is starting or frozen only has an open port, so every open port counts, unless it is
- * ignored or the standby has taken over the address.
+ * A member that is starting or frozen only has an open port, so every open port counts, unless it
+ * is ignored or the standby has taken over the address.
  */
 function runningAmong(
   probed: readonly Probed[],

@@ -8,7 +8,7 @@
  *       log-pairing        beside a link: identifies the log (log-pairing.ts)
  *       state/             records and checkpoint (state-database.ts)
  *       state.*            while a snapshot from another member is installed (state-directory.ts)
- *       backup-*           with --backup-to: the place's id, and files in transit (backup-thread.ts)
+ *       backup-*           with --backup-to: the place's id, and unsent files (backup-thread.ts)
  *       snap/, wal/        placeholders for etcd's scripts (member-folder.ts)
  *     member.tmp/          a first start that did not finish (member-creation.ts)
  *     member.restoring/    a restore that did not finish

@@ -1,7 +1,8 @@
 /**
- * Tells whether reads of records are waiting for the disk. Node cannot ask whether a page is cached,
- * and a slow read alone proves nothing: the thread may have been preempted. So the disk counts as
- * slow once a read was slow and the process has read from a disk, until it has stopped doing that.
+ * Tells whether reads of records are waiting for the disk. Node cannot ask whether a page is
+ * cached, and a slow read alone proves nothing: the thread may have been preempted. So the disk
+ * counts as slow once a read was slow and the process has read from a disk, until it has stopped
+ * doing that.
  *
  * Rejected: reading every record on other threads. The LevelDB package takes a snapshot for each
  * such read on the main thread, under LevelDB's lock. Only cold records are worth that.

@@ -66,7 +66,9 @@ export function explainOpenFailure(directory: string, error: unknown): StorageFa
     : unwritable(directory, cause)
 }
 
-/** Describes a failure of an open store. `action` is a phrase such as 'writing to the state store'. */
+/**
+ * Describes a failure of an open store. `action` is a phrase such as 'writing to the state store'.
+ */
 export function explainFailure(action: string, directory: string, error: unknown): string {
   const reason = reasonOf(error)
   const message = `${action} in ${directory} failed: ${reason}`

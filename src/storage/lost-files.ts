@@ -1,6 +1,7 @@
 /**
- * Finds files that somebody has deleted under a running member, as a job that cleans up `*.log` does.
- * The member may never touch such a file again, but its next start would refuse the directory.
+ * Finds files that somebody has deleted under a running member, as a job that cleans up `*.log`
+ * does. The member may never touch such a file again, but its next start would refuse the
+ * directory.
  */
 
 import { readdir } from 'node:fs/promises'
@@ -27,8 +28,9 @@ export class LostFiles {
   }
 
   /**
-   * Returns the paths that were missing in this search and in the previous one. A single search could
-   * catch LevelDB between a change of its manifest and of its files. Rejects if a folder cannot be read.
+   * Returns the paths that were missing in this search and in the previous one. A single search
+   * could catch LevelDB between a change of its manifest and of its files. Rejects if a folder
+   * cannot be read.
    */
   async search(): Promise<string[]> {
     const listings = new Map<string, Listing>()

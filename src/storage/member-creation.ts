@@ -116,7 +116,9 @@ export async function removeLeftovers(
   return undefined
 }
 
-/** Moves a complete member up into `member`, if there is one. A start repeats this after a crash. */
+/**
+ * Moves a complete member up into `member`, if there is one. A start repeats this after a crash.
+ */
 export async function finishCreation(member: string): Promise<void> {
   for (const complete of [join(member, UNFINISHED), join(member, RESTORING)]) {
     if ((await statOf(join(complete, FORMAT_FILE))) === undefined) continue

@@ -5,7 +5,7 @@
  * placeholders there:
  *
  *   member/wal/quorate.wal   a note
- *   member/snap/db/          a folder: etcd cannot open it, and `cp` does not mistake it for a backup
+ *   member/snap/db/          a folder: etcd cannot open it, and `cp` won't take it for a backup
  *
  * Release 0.3.0 refuses a member with these names, so they are never added to an existing one.
  */

@@ -1,9 +1,10 @@
 /**
- * Checksums with the CPU's own instructions. CRC-32C is five times as fast as in JavaScript, where it
- * is a fifth of a 10 KiB put, and CRC-32 three times as fast as zlib's. Systems without a prebuilt
- * binary fall back to those.
+ * Checksums with the CPU's own instructions. CRC-32C is five times as fast as in JavaScript, where
+ * it is a fifth of a 10 KiB put, and CRC-32 three times as fast as zlib's. Systems without a
+ * prebuilt binary fall back to those.
  *
- * Storage code imports the checksums from here, so that every thread that reads files installs them.
+ * Storage code imports the checksums from here, so that every thread that reads files installs
+ * them.
  */
 
 import { createRequire } from 'node:module'

@@ -35,7 +35,9 @@ export interface LevelMemory {
   readonly extraOpenTables?: number
 }
 
-/** One group commit. `entries` are contiguous; their first index may overwrite a conflicting tail. */
+/**
+ * One group commit. `entries` are contiguous; their first index may overwrite a conflicting tail.
+ */
 export interface LogBlock {
   readonly entries: readonly Entry[]
   /** Present when it changed; the last one written is what recovery returns. */
@@ -66,8 +68,8 @@ export interface RaftLogStore {
   append(block: LogBlock, mayBlock?: boolean): Promise<void>
   /**
    * Recovery no longer returns the entries <= index. They stay readable, as the log's tail, until
-   * `dropTail` or the next start. Call only after a durable checkpoint, with at most the last index.
-   * May run concurrently with append.
+   * `dropTail` or the next start. Call only after a durable checkpoint, with at most the last
+   * index. May run concurrently with append.
    */
   compact(index: number): Promise<void>
   /** The highest index that was compacted. */
@@ -237,6 +239,8 @@ export interface StateStore extends Omit<Backend, keyof Prefetcher>, Prefetcher 
    * verifies first, a saved index with discarded keys, and the state before an installation.
    */
   removeOutdatedFiles(): Promise<void>
-  /** Flushes buffered writes (without sync) and closes. No read or write may come after the call. */
+  /**
+   * Flushes buffered writes (without sync) and closes. No read or write may come after the call.
+   */
   close(): Promise<void>
 }

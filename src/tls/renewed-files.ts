@@ -1,7 +1,7 @@
 /**
- * Keeps TLS files up to date. As in etcd, they are checked before every handshake, but they are read
- * only when they have changed. A renewed certificate needs no restart, and a broken one leaves the
- * previous one in use. So does a file system that hangs: checks run on libuv's pool.
+ * Keeps TLS files up to date. As in etcd, they are checked before every handshake, but they are
+ * read only when they have changed. A renewed certificate needs no restart, and a broken one leaves
+ * the previous one in use. So does a file system that hangs: checks run on libuv's pool.
  */
 
 import { readFileSync, statSync, type Stats } from 'node:fs'
@@ -90,7 +90,9 @@ export class RenewedFiles {
     return files.#loaded.ok ? { ok: true, files } : files.#loaded
   }
 
-  /** The state as of the last check. It also starts a check, because no handshake may come for days. */
+  /**
+   * The state as of the last check. It also starts a check, because no handshake may come for days.
+   */
   get status(): TlsStatus {
     void this.refresh()
     const { certificates, sharedNames: sharedCaNames } = this.current()

@@ -6,8 +6,8 @@ import type { PeerCertificate } from 'node:tls'
 import { nodeTls } from './node-tls.ts'
 
 /**
- * Replaces `tls.checkServerIdentity`, and returns its errors. Some releases of Node, such as 22.23.1
- * and 24.18.0, refuse every IPv6 address there, so OpenSSL checks addresses first.
+ * Replaces `tls.checkServerIdentity`, and returns its errors. Some releases of Node, such as
+ * 22.23.1 and 24.18.0, refuse every IPv6 address there, so OpenSSL checks addresses first.
  */
 export function checkIdentity(host: string, certificate: PeerCertificate): Error | undefined {
   const isListed =

@@ -2,7 +2,7 @@
  * Terminates TLS on sockets accepted from clients and members. It passes on decrypted sockets whose
  * peer has presented a valid certificate, if one is required, and closes all others.
  *
- *     accept ── waiting ── check of the files ── handshake ── certificate rules ── address ── onSecured
+ *     accept ── waiting ── file check ── handshake ── certificate rules ── address ── onSecured
  *                  (one deadline covers all steps)
  */
 

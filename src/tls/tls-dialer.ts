@@ -28,7 +28,9 @@ export interface SourceAddress {
 export class TlsDialer {
   readonly source: SourceAddress
   readonly #dialing: DialingTls
-  /** Read at the first dial: most clusters have no https URL, and CA certificates are slow to load. */
+  /**
+   * Read at the first dial: most clusters have no https URL, and CA certificates are slow to load.
+   */
   readonly #files: RenewedFiles
 
   constructor(dialing: DialingTls, logger: Logger, localAddress?: string) {

@@ -19,7 +19,10 @@ export type ReadFile = (path: string) => string | Buffer
 export type FileSetting = 'certFile' | 'keyFile' | 'trustedCaFile' | 'crlFile'
 
 export interface UsedCertificate {
-  /** `own` is the certificate to present, `issuer` the rest of its chain, and `trusted` a CA to accept. */
+  /**
+   * `own` is the certificate to present, `issuer` the rest of its chain, and `trusted` a CA to
+   * accept.
+   */
   readonly role: 'own' | 'issuer' | 'trusted'
   /** The common name, which may be empty. */
   readonly name: string
@@ -44,7 +47,10 @@ export type TlsFiles =
 /** Needed for session resumption. */
 const SESSION_CONTEXT = createHash('sha256').update('quorate').digest('hex').slice(0, 32)
 
-/** Reads each path only once. Several settings may name one file, and must see the same version of it. */
+/**
+ * Reads each path only once. Several settings may name one file, and must see the same version of
+ * it.
+ */
 export function cachedReader(readFile: ReadFile): ReadFile {
   const contents = new Map<string, string | Buffer>()
   return (path) => {
@@ -84,8 +90,8 @@ export function readTlsFiles(settings: TlsSettings, reader: ReadFile): TlsFiles 
         ciphers: [...ciphers].join(':'),
         honorCipherOrder: true,
         sessionIdContext: SESSION_CONTEXT,
-        // HTTP/2 forbids renegotiation, and it costs us more than the client. A resumed session does
-        // not present the full chain, so resumption is off when certificates are inspected.
+        // HTTP/2 forbids renegotiation, and it costs us more than the client. A resumed session
+        // does not present the full chain, so resumption is off when certificates are inspected.
         secureOptions:
           constants.SSL_OP_NO_RENEGOTIATION |
           (inspectsCertificates(settings) ? constants.SSL_OP_NO_TICKET : 0),

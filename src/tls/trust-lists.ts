@@ -1,6 +1,7 @@
 /**
- * Arranges trusted CAs for OpenSSL, which takes the first one that has the issuer's name and, unlike
- * Go, tries no other. Every list holds only given CAs, and OpenSSL still does all the verifying.
+ * Arranges trusted CAs for OpenSSL, which takes the first one that has the issuer's name and,
+ * unlike Go, tries no other. Every list holds only given CAs, and OpenSSL still does all the
+ * verifying.
  */
 
 import { X509Certificate } from 'node:crypto'

@@ -6,7 +6,7 @@
 import type { Attributes } from '@opentelemetry/api'
 import * as pb from '../codec/generated/etcdserverpb.ts'
 import { isRead, type Method } from '../rpc/engine.ts'
-import { textOf } from '../server/monitoring/slow-requests.ts'
+import { loggedKey } from '../server/monitoring/slow-requests.ts'
 
 export type TracedOperation = readonly [name: string, attributes: Attributes]
 type Describer = (request: never, method: Method) => TracedOperation | undefined
@@ -17,7 +17,7 @@ const DESCRIBERS: Readonly<Record<string, Describer>> = {
     { ...readOf(range), keys_only: range.keysOnly },
   ],
   '/etcdserverpb.KV/RangeStream': (range: pb.RangeRequest) => ['range_streaming', readOf(range)],
-  '/etcdserverpb.KV/Put': ({ key }: pb.PutRequest) => ['put', { key: textOf(key) }],
+  '/etcdserverpb.KV/Put': ({ key }: pb.PutRequest) => ['put', { key: loggedKey(key) }],
   '/etcdserverpb.KV/DeleteRange': (range: pb.DeleteRangeRequest) => ['delete_range', endsOf(range)],
   '/etcdserverpb.KV/Txn': (txn: pb.TxnRequest, method) => ['txn', txnOf(txn, isRead(method, txn))],
   '/etcdserverpb.KV/Compact': ({ physical, revision }: pb.CompactionRequest) => [
@@ -60,7 +60,7 @@ export function responseAttributes({ path }: Method, response: unknown): Attribu
 }
 
 function endsOf({ key, rangeEnd }: pb.RangeRequest | pb.DeleteRangeRequest): Attributes {
-  return { range_begin: textOf(key), range_end: textOf(rangeEnd) }
+  return { range_begin: loggedKey(key), range_end: loggedKey(rangeEnd) }
 }
 
 function readOf(range: pb.RangeRequest): Attributes {
@@ -72,8 +72,8 @@ function txnOf({ compare, success, failure }: pb.TxnRequest, isReadOnly: boolean
   const keyed = requests.find((request) => request.case !== 'requestTxn')
   const put = requests.find((request) => request.case === 'requestPut')
   return {
-    compare_first_key: compare[0] ? textOf(compare[0].key) : '',
-    success_first_key: keyed ? textOf(keyed.value.key) : '',
+    compare_first_key: compare[0] ? loggedKey(compare[0].key) : '',
+    success_first_key: keyed ? loggedKey(keyed.value.key) : '',
     success_first_type: requests[0] ? TYPES[requests[0].case] : '',
     success_first_lease: put ? exact(put.value.lease) : -1,
     compare_len: compare.length,
@@ -95,8 +95,8 @@ function describeWatch(bytes: Uint8Array): TracedOperation | undefined {
 
 function watchOf(watch: pb.WatchCreateRequest): Attributes {
   return {
-    key: textOf(watch.key),
-    range_end: textOf(watch.rangeEnd),
+    key: loggedKey(watch.key),
+    range_end: loggedKey(watch.rangeEnd),
     start_rev: watch.startRevision,
     progress_notify: watch.progressNotify,
     prev_kv: watch.prevKv,

@@ -13,7 +13,9 @@ const WARNINGS_MAX = 20
 export interface FileReadOptions {
   /** The active Spring profiles. */
   readonly profiles?: readonly string[] | undefined
-  /** The encoding of the values in a list of keys. Those with Consul's `flags` are always base64. */
+  /**
+   * The encoding of the values in a list of keys. Those with Consul's `flags` are always base64.
+   */
   readonly listValues?: 'base64' | 'text' | undefined
   /** Refuses JSON that is not a list of keys. */
   readonly needsList?: boolean

@@ -1,4 +1,6 @@
-/** Decodes a file as people save it: with or without a byte order mark, and with any line ending. */
+/**
+ * Decodes a file as people save it: with or without a byte order mark, and with any line ending.
+ */
 
 import { fromArray, toText, type Bytes } from './byte-text.ts'
 import { FileError } from './file-keys.ts'

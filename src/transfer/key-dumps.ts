@@ -18,8 +18,8 @@ interface ListedKey extends FileEntry {
 }
 
 /**
- * The files of 0.3.0's console include keys with a lease. A lock's key ends in its lease's id, in hex or in
- * decimal, and would block that lock forever if it came back without the lease.
+ * The files of 0.3.0's console include keys with a lease. A lock's key ends in its lease's id, in
+ * hex or in decimal, and would block that lock forever if it came back without the lease.
  */
 const LOCK_KEY = /\/(?:[\da-f]{13,16}|\d{17,19})$/
 

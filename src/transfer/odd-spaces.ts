@@ -1,7 +1,7 @@
 /**
- * Characters that look like a space, or like nothing, as in text from a web page. The formats treat them
- * as letters, so one in the place of a space silently changes the names and the nesting of keys.
- * Anywhere else, such a character is text.
+ * Characters that look like a space, or like nothing, as in text from a web page. The formats treat
+ * them as letters, so one in the place of a space silently changes the names and the nesting of
+ * keys. Anywhere else, such a character is text.
  */
 
 import { FileError } from './file-keys.ts'

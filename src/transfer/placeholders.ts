@@ -1,4 +1,6 @@
-/** Recognizes the placeholders of build tools and templates, which a parser reports as bad syntax. */
+/**
+ * Recognizes the placeholders of build tools and templates, which a parser reports as bad syntax.
+ */
 
 import { FileError } from './file-keys.ts'
 

@@ -1,4 +1,6 @@
-/** Decides whether a value is JSON, YAML or plain text, for schemas, the commands and the console. */
+/**
+ * Decides whether a value is JSON, YAML or plain text, for schemas, the commands and the console.
+ */
 
 export type ValueSyntax = 'json' | 'yaml'
 

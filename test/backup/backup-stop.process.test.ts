@@ -1,4 +1,6 @@
-/** Stops continuous backups of in-process servers, and checks what they save and what they report. */
+/**
+ * Stops continuous backups of in-process servers, and checks what they save and what they report.
+ */
 
 import { truncateSync } from 'node:fs'
 import { join } from 'node:path'

@@ -7,7 +7,9 @@ import { temporaryDirectory } from '../support/storage/storage.ts'
 import { until } from '../support/until.ts'
 import { filesIn, Recording, startSource } from './recording.ts'
 
-/** The source reports a lead of `backlogAt` revisions. A minute passes with each poll of the backup. */
+/**
+ * The source reports a lead of `backlogAt` revisions. A minute passes with each poll of the backup.
+ */
 async function recordBehind(backlogAt: (polls: number) => number) {
   const [source, folder] = [await startSource(), await temporaryDirectory()]
   let polls = 0

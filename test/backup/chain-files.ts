@@ -47,7 +47,9 @@ export class ChainFiles {
     ])
   }
 
-  /** Like `put`, for a revision that the source wrote at `writtenMs`, long before it was received. */
+  /**
+   * Like `put`, for a revision that the source wrote at `writtenMs`, long before it was received.
+   */
   latePut(afterMs: number, key: string, writtenMs: number): Promise<string> {
     const first = this.position.revision + 1
     const record = encodeFields(keyFromText(key), first, first, 1, Buffer.alloc(0), 0n)

@@ -1,4 +1,6 @@
-/** Folders of plain backups, as the programs and operators that pick a snapshot from them see them. */
+/**
+ * Folders of plain backups, as the programs and operators that pick a snapshot from them see them.
+ */
 
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,6 @@
-/** Compares the plans for repositories whose files are written by hand. A plan never opens a file. */
+/**
+ * Compares the plans for repositories whose files are written by hand. A plan never opens a file.
+ */
 
 import { describe, expect, test } from 'vitest'
 import { readCatalog } from '../../src/backup/chain/catalog.ts'
@@ -145,7 +147,9 @@ describe('a refusal', () => {
 })
 
 describe('after a clock was set back', () => {
-  /** Each list is a timeline, and each number the start of a minute of contact with one revision. */
+  /**
+   * Each list is a timeline, and each number the start of a minute of contact with one revision.
+   */
   async function planAt(minute: number, timelines: readonly (readonly number[])[]) {
     const store = new MemoryStore()
     let revision = 1

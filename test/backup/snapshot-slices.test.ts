@@ -1,4 +1,7 @@
-/** The backup's thread collects its garbage only between turns, so it must verify a snapshot in slices. */
+/**
+ * The backup's thread collects its garbage only between turns, so it must verify a snapshot in
+ * slices.
+ */
 
 import { expect, test } from 'vitest'
 import { HistoryDigest } from '../../src/backup/chain/history-digest.ts'

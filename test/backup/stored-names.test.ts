@@ -1,4 +1,6 @@
-/** Other releases read these fields under the names that the code had before it used today's words. */
+/**
+ * Other releases read these fields under the names that the code had before it used today's words.
+ */
 
 import { expect, test } from 'vitest'
 import { readCatalog } from '../../src/backup/chain/catalog.ts'

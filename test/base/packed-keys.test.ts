@@ -5,7 +5,7 @@ import type { Key } from '../../src/base/key.ts'
 import { PackedKeys } from '../../src/base/packed-keys.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
-/** Keys may contain any byte, and neighbours share prefixes of any length. */
+/** Keys may contain any byte, and neighbors share prefixes of any length. */
 const anyKey = fc
   .tuple(
     fc.constantFrom('', 'a', 'registry/pods/', '\xff\xff'),

@@ -19,7 +19,8 @@ const LOGGED: Readonly<Record<string, string>> = {
 
 /**
  * An event must be reached once this many scenarios have run, counting only those with `fault` if
- * one is named. A single scenario is too few, because the other fault of a pair may prevent the event.
+ * one is named. A single scenario is too few, because the other fault of a pair may prevent the
+ * event.
  */
 const WANTED: Readonly<Record<string, { readonly scenarios: number; readonly fault?: string }>> = {
   'a leader took over': { scenarios: 1 },

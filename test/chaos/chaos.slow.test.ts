@@ -1,4 +1,6 @@
-/** Chaos runs of some process faults, and one with TLS and users. chaos.long.test.ts has the rest. */
+/**
+ * Chaos runs of some process faults, and one with TLS and users. chaos.long.test.ts has the rest.
+ */
 
 import { describe, it } from 'vitest'
 import { expectCorrectRun, testHistoryUnder } from './short-run.ts'

@@ -60,7 +60,9 @@ async function finishWrites(cluster: ProcessCluster, recorder: Recorder): Promis
   }
 }
 
-/** Collects the members' errors, above all corruption alarms. A busy machine may cause an election. */
+/**
+ * Collects the members' errors, above all corruption alarms. A busy machine may cause an election.
+ */
 export async function complaints({ members }: ProcessCluster): Promise<string[]> {
   const all = await Promise.all(
     members.map(async (member) => {

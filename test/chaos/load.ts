@@ -118,7 +118,9 @@ export class Load {
     return this.#options.recorder.highestRevision
   }
 
-  /** Runs at the full rate for this long, and then slowly, so that a long wait adds little history. */
+  /**
+   * Runs at the full rate for this long, and then slowly, so that a long wait adds little history.
+   */
   calmDownIn(ms: number): void {
     this.#calmAt = performance.now() + ms
   }

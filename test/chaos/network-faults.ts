@@ -63,7 +63,7 @@ async function oneWay(site: Site, draws: SeededRandom): Promise<Disturbance> {
   return { touches: { members: [leader] }, undo: () => Promise.resolve(all(PASS)) }
 }
 
-/** Each member reaches only its neighbour on one side. */
+/** Each member reaches only its neighbor on one side. */
 function ring(site: Site): Promise<Disturbance> {
   const { cluster, network } = site
   const names = cluster.members.map(({ name }) => name)

@@ -25,7 +25,9 @@ export interface Fault {
   readonly needs?: readonly Requirement[]
   /** Setup that is needed before the processes start. */
   readonly rig?: Rig
-  /** How long the fault lasts before service is demanded, in milliseconds. Defaults to 1000 to 2500. */
+  /**
+   * How long the fault lasts before service is demanded, in milliseconds. Defaults to 1000 to 2500.
+   */
   readonly lastsMs?: readonly [least: number, most: number]
   /** Allows the members that it touches to exit by themselves, as on a failed disk. */
   readonly endsProcesses?: boolean

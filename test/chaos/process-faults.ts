@@ -85,7 +85,9 @@ async function crashLoop(site: Site, draws: SeededRandom): Promise<Disturbance> 
   return { touches: { members: [victim] }, undo }
 }
 
-/** Stops the leader and then its successor, so that the first is needed while it is in an old term. */
+/**
+ * Stops the leader and then its successor, so that the first is needed while it is in an old term.
+ */
 async function stopInTurn(site: Site, draws: SeededRandom): Promise<Disturbance> {
   const first = await stop(leader)(site, draws)
   await site.elapse(draws.between(2500, 3500))
@@ -94,7 +96,9 @@ async function stopInTurn(site: Site, draws: SeededRandom): Promise<Disturbance>
   return second
 }
 
-/** Lets the leader write alone, and continues without it. It must not have acknowledged anything. */
+/**
+ * Lets the leader write alone, and continues without it. It must not have acknowledged anything.
+ */
 async function loseLoneLeader(site: Site, draws: SeededRandom): Promise<Disturbance> {
   const lone = await leaderOf(site, draws)
   const followers = othersThan(site, lone)

@@ -2,7 +2,7 @@
  * One run: loads a cluster of real processes, injects and undoes faults, continues the load for a
  * while, and reads the members' final states.
  *
- *     start ─► load ─► fault (a second one soon after) ─► service ─► undo ─► service ─► stop ─► check
+ *     start ─► load ─► fault (and soon another) ─► service ─► undo ─► service ─► stop ─► check
  *              └ the run counts only with enough responses in the second before the fault
  */
 

@@ -1,8 +1,8 @@
 /**
  * Chaos runs for the test suite. The machine may be busy, so they require no minimum load.
  *
- * Do not mark them as concurrent. A run's proxies live in the test's process, and the checkers block
- * that process for seconds, so one run's verdict would cut the network of another.
+ * Do not mark them as concurrent. A run's proxies live in the test's process, and the checkers
+ * block that process for seconds, so one run's verdict would cut the network of another.
  */
 
 import { expect, it } from 'vitest'

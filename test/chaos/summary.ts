@@ -50,7 +50,9 @@ export function emptyRow({ faults, nodes }: Scenario): Row {
   }
 }
 
-/** Returns whether the scenario ran with enough load and passed. A control passes if it is caught. */
+/**
+ * Returns whether the scenario ran with enough load and passed. A control passes if it is caught.
+ */
 export function hasValidRun(row: Row): boolean {
   const valid = row.runs - row.invalid
   const failures = row.violations + row.lost + row.problems + row.undecided

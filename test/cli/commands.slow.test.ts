@@ -1,4 +1,4 @@
-/** Behaviour that a comparison of outputs cannot show: several processes, a terminal, or time. */
+/** Behavior that a comparison of outputs cannot show: several processes, a terminal, or time. */
 
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'

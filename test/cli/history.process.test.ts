@@ -20,7 +20,9 @@ beforeAll(async () => {
 })
 afterAll(() => server.stop())
 
-/** Returns both outputs, with times masked and without the line that shows a time flag's meaning. */
+/**
+ * Returns both outputs, with times masked and without the line that shows a time flag's meaning.
+ */
 async function run(line: string, stdin: string | Buffer = '', on = server): Promise<string> {
   const words = [...line.split(' '), `--endpoints=${on.endpoints.join()}`]
   const { code, stdout, stderr } = await runInProcess(words, stdin)

@@ -1,4 +1,4 @@
-/** Dialling: names, several addresses, silent servers, and what a dial leaves behind. */
+/** Dialing: names, several addresses, silent servers, and what a dial leaves behind. */
 
 import dns, { type LookupAddress } from 'node:dns'
 import { once } from 'node:events'
@@ -31,8 +31,8 @@ function newClient(endpoints: string[], options: Partial<ClientOptions> = {}): E
 }
 
 /**
- * Makes every name lead to these addresses, once `ready` has resolved. A test of a slow lookup needs
- * a name of its own, because the process remembers the last addresses of a name.
+ * Makes every name lead to these addresses, once `ready` has resolved. A test of a slow lookup
+ * needs a name of its own, because the process remembers the last addresses of a name.
  */
 function resolveTo(addresses: string[], ready: Promise<unknown> = Promise.resolve()) {
   const found = addresses.map((address) => ({ address, family: isIP(address) }))

@@ -7,7 +7,9 @@ import { PATIENT_FLAGS } from '../support/patience.ts'
 import { answer, mockMember } from './library/mock-member.ts'
 import { codeOf, open, ttl } from './library/support.ts'
 
-/** A lagging etcd: it grants a lock, and only a transaction that reads sees that the key is gone. */
+/**
+ * A lagging etcd: it grants a lock, and only a transaction that reads sees that the key is gone.
+ */
 function laggingMember(): Promise<string> {
   const value = { kvs: [encodeKeyValue({ key: 'l/1' as Key, createRevision: 2 })] }
   const read = { response: { case: 'responseRange', value } } as const

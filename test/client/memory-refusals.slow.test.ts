@@ -1,4 +1,6 @@
-/** Our client against a member that refuses its streams for lack of memory, and later accepts them. */
+/**
+ * Our client against a member that refuses its streams for lack of memory, and later accepts them.
+ */
 
 import type { ServerHttp2Stream } from 'node:http2'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'

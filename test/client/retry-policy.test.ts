@@ -34,7 +34,9 @@ function answer(stream: ServerHttp2Stream, outcome: Outcome): void {
   stream.resume().end(Buffer.alloc(code === STATUS.OK ? 5 : 0))
 }
 
-/** Calls get the outcomes in order, then OK. `calls` reads "server method", with "!" for hasleader. */
+/**
+ * Calls get the outcomes in order, then OK. `calls` reads "server method", with "!" for hasleader.
+ */
 async function setUp(
   servers: readonly string[],
   outcomes: Outcome[],

@@ -12,7 +12,9 @@ const JULY = Date.parse('2025-07-01T00:00Z')
 const folder = mkdtempSync(join(tmpdir(), 'zones-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** Compares with Node's own rules for a name, at random hours and around each change in one year. */
+/**
+ * Compares with Node's own rules for a name, at random hours and around each change in one year.
+ */
 function expectSameAs(zone: TimeZone | undefined, name: string, fromYear: number): void {
   vi.stubEnv('TZ', name)
   const check = (hour: number): void => {

@@ -1,4 +1,6 @@
-/** JSON and gRPC calls, generated from the .proto files with ordinary and odd values in each field. */
+/**
+ * JSON and gRPC calls, generated from the .proto files with ordinary and odd values in each field.
+ */
 
 import { once } from 'node:events'
 import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2'
@@ -11,8 +13,8 @@ import type { Answer, Surface } from './comparison.ts'
 import { linesOf, Member } from './member.ts'
 
 /**
- * The calls that wait for other clients, that would stop the member from serving the next call, or whose
- * results depend on the clock or the disk. The comparisons with etcd cover them.
+ * The calls that wait for other clients, that would stop the member from serving the next call, or
+ * whose results depend on the clock or the disk. The comparisons with etcd cover them.
  */
 const LEFT_OUT =
   /\/(Lock|Campaign|Proclaim|Observe|Watch|Await\w+|Member(Add|Remove|Update)|AuthEnable|Alarm|Downgrade|Snapshot|Hash|Status)$|^\/(standby|clients)pb/

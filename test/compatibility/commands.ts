@@ -1,4 +1,7 @@
-/** The standard output and exit codes of commands in a pipe, over generated keys, services and clients. */
+/**
+ * The standard output and exit codes of commands in a pipe, over generated keys, services and
+ * clients.
+ */
 
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -178,7 +181,10 @@ async function fill(member: Member, { keys, instances, clients }: Omit<Input, 'c
   }
 }
 
-/** Hides what differs from run to run. Clients come from random ports, and their figures are measured. */
+/**
+ * Hides what differs from run to run. Clients come from random ports, and their figures are
+ * measured.
+ */
 function masked(command: string, stdout: string): string {
   if (command !== 'clients' && command !== 'watchers' && command !== 'member')
     return stdout.replaceAll(TIMES, '0')

@@ -1,6 +1,6 @@
 /**
- * Gives two builds the same generated inputs, and lists what the new one has lost. The rule: what the
- * old build accepted is accepted, and what it answered is still there.
+ * Gives two builds the same generated inputs, and lists what the new one has lost. The rule: what
+ * the old build accepted is accepted, and what it answered is still there.
  */
 
 import { inspect } from 'node:util'

@@ -1,6 +1,6 @@
 /**
- * The intended differences from the last release. Each is as narrow as it can be, and says why users
- * are better off with it. The list is emptied at each release.
+ * The intended differences from the last release. Each is as narrow as it can be, and says why
+ * users are better off with it. The list is emptied at each release.
  */
 
 import type { ReleaseName } from '../support/programs/releases.ts'

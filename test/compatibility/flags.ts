@@ -1,4 +1,6 @@
-/** The server's settings, as flags, as variables and in a file, in the spellings that people use. */
+/**
+ * The server's settings, as flags, as variables and in a file, in the spellings that people use.
+ */
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,7 +15,9 @@ import type { Surface } from './comparison.ts'
 
 type Setting = readonly [name: string, value: string]
 
-/** For each kind of value: the usual spellings, and odd ones that some release may have accepted. */
+/**
+ * For each kind of value: the usual spellings, and odd ones that some release may have accepted.
+ */
 const VALUES: Readonly<Record<string, readonly [usual: string[], odd: string[]]>> = {
   'true|false': [
     ['true', 'false', 'False', '0'],

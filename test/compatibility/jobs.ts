@@ -1,7 +1,7 @@
 /**
  * Programs under `lock` and `service run`. Every kind of program meets every ending, with a sampled
- * command and a sampled way to start that command. An answer is the exit code, and the set of things
- * that have worked.
+ * command and a sampled way to start that command. An answer is the exit code, and the set of
+ * things that have worked.
  */
 
 import {

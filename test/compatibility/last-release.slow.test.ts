@@ -1,6 +1,7 @@
 /**
  * The last release checks this build. If a test here fails, mend the product. Add an exception only
- * for a result that was wrong. QUORATE_TEST_OLD and QUORATE_TEST_NEW name other releases to compare.
+ * for a result that was wrong. QUORATE_TEST_OLD and QUORATE_TEST_NEW name other releases to
+ * compare.
  */
 
 import { join } from 'node:path'

@@ -1,4 +1,7 @@
-/** Settings files in every format, as people write and save them, through `apply`, `diff` and `export`. */
+/**
+ * Settings files in every format, as people write and save them, through `apply`, `diff` and
+ * `export`.
+ */
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

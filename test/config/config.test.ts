@@ -62,7 +62,8 @@ function newMemberFailure(...argv: string[]): string {
 const inFile = (text: string): Config => run(['--config-file', FILE], {}, { [FILE]: text }).config
 
 describe('without any setting', () => {
-  // A changed default shows in the generated docs/configuration.md, so a new flag needs no line here.
+  // A changed default shows in the generated docs/configuration.md, so a new flag needs no line
+  // here.
   test("the settings have etcd's defaults, and cause no warning", () => {
     const client = { host: 'localhost', port: 2379, href: 'http://localhost:2379' }
     const peer = { host: 'localhost', port: 2380, href: 'http://localhost:2380' }

@@ -40,7 +40,7 @@ test('the console API returns only the keys that the user may read', async () =>
   expect(await ask('member', {})).toHaveProperty('keyCount', 3)
 })
 
-test('data centres are listed only for users who may read their services', async () => {
+test('data centers are listed only for users who may read their services', async () => {
   const root = new JsonClient(server.clientUrl)
   await root.logIn('root', 'root')
   const ann = new JsonClient(server.clientUrl)

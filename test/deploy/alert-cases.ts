@@ -1,6 +1,6 @@
 /**
- * Failures and their lookalikes as Prometheus sees them, each with exactly the alerts that fire. The
- * cases on both sides of doctor's thresholds hold the alerts to the same values.
+ * Failures and their lookalikes as Prometheus sees them, each with exactly the alerts that fire.
+ * The cases on both sides of doctor's thresholds hold the alerts to the same values.
  */
 
 import * as doctor from '../../src/client/diagnosis/thresholds.ts'

@@ -1,4 +1,7 @@
-/** The alerts and a failed start of docs/production.md. Its other steps run under systemd and Kubernetes. */
+/**
+ * The alerts and a failed start of docs/production.md. Its other steps run under systemd and
+ * Kubernetes.
+ */
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'

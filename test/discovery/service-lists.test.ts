@@ -75,7 +75,7 @@ test('a refused request does not wait for its timeout', async () => {
   vi.restoreAllMocks()
 })
 
-test('lists the instances of another data centre, or of all with this one first', async () => {
+test('lists the instances of another data center, or of all with this one first', async () => {
   const sections = [{ from: '/skydns/', to: 'quorate/services/dc2/' }]
   const mark = { sections, position: { revision: 1 }, inStepAt: Date.now() - 100_000 }
   const entry = Buffer.from('{"host":"10.2.0.1","port":80}')

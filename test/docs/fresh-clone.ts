@@ -6,7 +6,9 @@ import { AS_ROOT, findProgram } from '../support/programs/programs.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { ROOT } from './pages.ts'
 
-/** Clones the checkout in $1, with its edits. No registry is in reach, so it borrows the packages. */
+/**
+ * Clones the checkout in $1, with its edits. No registry is in reach, so it borrows the packages.
+ */
 const SET_UP = String.raw`
 ip link set lo up
 mount -t tmpfs tmpfs "$HOME"

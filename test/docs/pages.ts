@@ -34,7 +34,9 @@ export function codeWords(text: string): readonly string[] {
   return [...prose.matchAll(/`([^`\n]+)`/g)].map(([, word]) => word ?? '')
 }
 
-/** Returns the text under the heading `title`, up to the next heading of the same or a higher level. */
+/**
+ * Returns the text under the heading `title`, up to the next heading of the same or a higher level.
+ */
 export function sectionOf(page: string, title: string): string {
   const lines = readPage(page).split('\n')
   const at = lines.findIndex((line) => /^#+ /.test(line) && line.replace(/^#+ /, '') === title)

@@ -1,4 +1,6 @@
-/** Follows the tutorial and the concepts in a fresh clone, and compares the output that they show. */
+/**
+ * Follows the tutorial and the concepts in a fresh clone, and compares the output that they show.
+ */
 
 import { expect, test } from 'vitest'
 import { PATIENT_TIMEOUTS } from '../support/patience.ts'
@@ -19,7 +21,9 @@ async function terminals(): Promise<[Terminal, SecondTerminal]> {
   return [first, new SecondTerminal(first)]
 }
 
-/** Any member may lead, so this replaces the leader's port in the page's output with the real one. */
+/**
+ * Any member may lead, so this replaces the leader's port in the page's output with the real one.
+ */
 async function checkLeader(terminal: Terminal, { command, shown = '' }: Step): Promise<void> {
   const { output } = await terminal.run(command)
   const [port = ''] = /[123]?2379/.exec(output) ?? []

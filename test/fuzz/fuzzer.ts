@@ -37,7 +37,7 @@ export interface Found {
   readonly decoder: string
   readonly text: string
   readonly stack: string
-  /** The minimised input. */
+  /** The minimized input. */
   readonly input: Buffer
 }
 

@@ -99,7 +99,9 @@ afterAll(async () => {
   await server.stop()
 })
 
-/** Repeats `use` until the full member has refused it twice, because a client picks its own member. */
+/**
+ * Repeats `use` until the full member has refused it twice, because a client picks its own member.
+ */
 async function untilRefused(stage: Stage, use: (key: string) => Promise<void>): Promise<void> {
   accounts.stage = stage
   for (let refusedRuns = 0; refusedRuns < 2;) {

@@ -1,10 +1,10 @@
 /**
  * Real clients, each as fast as it can go over one connection: no call fails, and none reconnects.
  *
- * Each program in `full-speed/` takes a URL, a CA file and phases of the form `callers,bytes,ms`. It
- * keeps leases alive, waits for a lock and watches its own keys, all on the same connection. In a
- * phase it puts for `ms`, awaits the events, gets for `ms`, compacts and prints its counts. At the
- * end it releases the lock, and prints "locked" when the waiter has it. Any failure ends it.
+ * Each program in `full-speed/` takes a URL, a CA file and phases of the form `callers,bytes,ms`.
+ * It keeps leases alive, waits for a lock and watches its own keys, all on the same connection. In
+ * a phase it puts for `ms`, awaits the events, gets for `ms`, compacts and prints its counts. At
+ * the end it releases the lock, and prints "locked" when the waiter has it. Any failure ends it.
  *
  * A relay counts the connections, because clients reconnect silently. A client that was sent GOAWAY
  * needs a second connection for its next call.

@@ -16,7 +16,9 @@ const NEW_PATHS = [
   ['go.etcd.io/etcd/pkg/transport', 'go.etcd.io/etcd/client/pkg/v3/transport'],
 ] as const
 
-/** Turns the sources in `folder` into the module `tutorial`, and downloads and compiles `library`. */
+/**
+ * Turns the sources in `folder` into the module `tutorial`, and downloads and compiles `library`.
+ */
 export function fetchLibrary(folder: string, library: string, timeoutMs: number): void {
   const [module = ''] = library.split(' ')
   const isOld = library === CLIENT_3_4
@@ -31,7 +33,10 @@ export function fetchLibrary(folder: string, library: string, timeoutMs: number)
   goCommand(folder, ['build', isOld ? `${module}/clientv3` : module], ENVIRONMENT, timeoutMs)
 }
 
-/** Builds the sources in the subfolder `name` with `module`, given as `path@version`. Returns the program. */
+/**
+ * Builds the sources in the subfolder `name` with `module`, given as `path@version`. Returns the
+ * program.
+ */
 export function buildProgram(
   name: string,
   module: string,

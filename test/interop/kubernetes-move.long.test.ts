@@ -1,6 +1,6 @@
 /**
- * Moves a real Kubernetes API server from three members of etcd to three of Quorate, behind the same
- * addresses, while clients write and watch. It prints how long the writes paused.
+ * Moves a real Kubernetes API server from three members of etcd to three of Quorate, behind the
+ * same addresses, while clients write and watch. It prints how long the writes paused.
  */
 
 import { join } from 'node:path'

@@ -3,7 +3,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ROOT } from '../docs/pages.ts'
 
-/** The names of generated code come from etcd, and the console's pages are a program of their own. */
+/**
+ * The names of generated code come from etcd, and the console's pages are a program of their own.
+ */
 const isExempt = (file: string, source: string): boolean =>
   source.startsWith('// Generated') || file.startsWith('console/page/')
 

@@ -1,6 +1,6 @@
 /**
- * Checks that the linter enforces the import order. Each sample becomes a small file in an empty tree,
- * which is linted with the project's own configuration.
+ * Checks that the linter enforces the import order. Each sample becomes a small file in an empty
+ * tree, which is linted with the project's own configuration.
  */
 
 import { execFileSync, spawnSync } from 'node:child_process'

@@ -1,4 +1,7 @@
-/** Finds comments and test names that open with a clause or a fragment in place of a subject or verb. */
+/**
+ * Finds comments and test names that open with a clause or a fragment in place of a subject or
+ * verb.
+ */
 
 const CLAUSE = /^(What|Who|Whoever|Whom|Whose|Those|That of|Of|As long as|So many|So long as)\b/
 const FRAGMENT = /^(of|that|is|are|has|have|what|who|whoever|those|which|and)\b/i

@@ -15,8 +15,8 @@ const THIS_FILE = 'test/lint/unit-tier.test.ts'
 type Read = (path: string) => string
 
 /**
- * Returns the chain of imports from `path` to something that unit tests may not use, if there is one.
- * It does not follow imports into src, where a few commands can start a program.
+ * Returns the chain of imports from `path` to something that unit tests may not use, if there is
+ * one. It does not follow imports into src, where a few commands can start a program.
  */
 function forbiddenUse(path: string, read: Read, seen = new Set<string>()): string | undefined {
   if (seen.has(path) || path.startsWith('src/')) return undefined

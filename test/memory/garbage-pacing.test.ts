@@ -5,8 +5,8 @@ import { PROGRAM_BYTES } from '../../src/memory/budget.ts'
 const MIB = 2 ** 20
 
 /**
- * Allocates for a minute. `kept` is the share of the garbage that survives a scavenge, and V8 runs one
- * by itself at `semiMib`.
+ * Allocates for a minute. `kept` is the share of the garbage that survives a scavenge, and V8 runs
+ * one by itself at `semiMib`.
  */
 function run(
   mibPerSecond: number,

@@ -1,4 +1,6 @@
-/** Goes through the routing tables: no large request escapes the ledger, or is read without a login. */
+/**
+ * Goes through the routing tables: no large request escapes the ledger, or is read without a login.
+ */
 
 import { once } from 'node:events'
 import { connect, type ClientHttp2Session } from 'node:http2'

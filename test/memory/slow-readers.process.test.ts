@@ -146,7 +146,9 @@ function takePeakMib(): number {
   return Math.round((kib('VmHWM') - kib('RssFile') - kib('RssShmem')) / 1024)
 }
 
-/** Leaves the requests unread until the member has come to rest, and checks its health meanwhile. */
+/**
+ * Leaves the requests unread until the member has come to rest, and checks its health meanwhile.
+ */
 async function stallOn(route: Route): Promise<void> {
   const sessions = Array.from({ length: READERS / CALLS_PER_CONNECTION }, () =>
     connect(server.clientUrl).on('error', () => undefined),

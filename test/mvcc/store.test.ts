@@ -419,7 +419,9 @@ class Subject {
     expect([kv.lease, kv.modRevision]).toEqual([record.lease, record.main])
   }
 
-  /** With no index compaction pending, the backend and index must hold exactly what the model does. */
+  /**
+   * With no index compaction pending, the backend and index must hold exactly what the model does.
+   */
   checkAfterIndexCompaction(): void {
     expect(this.store.compaction()).toBeUndefined()
     const expected = this.model.recordsAfterIndexCompaction(this.model.compacted)

@@ -199,7 +199,7 @@ describe('after the store has adopted another state', () => {
     expect(last.every((output) => 'revision' in output && output.revision === 12)).toBe(true)
   })
 
-  test('a watch is cancelled if its next revision is compacted, but not one just after', async () => {
+  test('a watch is canceled if its next revision is compacted, but not one just after', async () => {
     const setting = new Setting()
     for (let i = 0; i < 4; i++) setting.put()
     const stream = setting.open(
@@ -226,7 +226,7 @@ describe('after the store has adopted another state', () => {
     expect(setting.hub.watcherCount).toBe(2)
   })
 
-  test('a watch cancelled during delivery to another stays cancelled', async () => {
+  test('a watch canceled during delivery to another stays canceled', async () => {
     const setting = new Setting()
     for (let i = 0; i < 4; i++) setting.put()
     const victims: WatchStream[] = []
@@ -310,7 +310,7 @@ describe('a stream that is not read', () => {
   })
 })
 
-test('a watch that starts below the compacted revision is cancelled at once, with that revision', () => {
+test('a watch that starts below the compacted revision is canceled at once, with that revision', () => {
   const setting = new Setting()
   for (let i = 0; i < 5; i++) setting.put()
   setting.store.markCompacted(4)
@@ -368,7 +368,7 @@ describe('progress', () => {
     expect(drain(stream)).toEqual([{ type: 'progress', watchId: undefined, revision: 4 }])
   })
 
-  test('arrives when the only watch that was behind is cancelled', () => {
+  test('arrives when the only watch that was behind is canceled', () => {
     const setting = new Setting()
     setting.put()
     const stream = setting.open({}, { startRevision: 1 })

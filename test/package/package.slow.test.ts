@@ -41,7 +41,7 @@ function lockedPurl(name: string): string {
 }
 
 describe('the package', () => {
-  test('includes the bundled licences, and no tests, source maps or build records', () => {
+  test('includes the bundled licenses, and no tests, source maps or build records', () => {
     const files = readdirSync(installed.folder, { recursive: true, encoding: 'utf8' })
     expect(
       files.filter((file) =>

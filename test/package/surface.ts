@@ -1,6 +1,6 @@
 /**
- * The public surface of a release, and probes that find which part of it an installed package serves.
- * The same probes record a release and check today's build.
+ * The public surface of a release, and probes that find which part of it an installed package
+ * serves. The same probes record a release and check today's build.
  */
 
 import { existsSync, readFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** Behaviour specific to TCP: sockets that break, send garbage, flood or go silent. */
+/** Behavior specific to TCP: sockets that break, send garbage, flood or go silent. */
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'

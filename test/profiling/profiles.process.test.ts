@@ -32,7 +32,9 @@ async function addKeys(): Promise<void> {
     await client.ok('KV.Txn', { success: Array.from({ length: 100 }, put) })
 }
 
-/** Returns the profile's type as Parca and Pyroscope write it, and its rows' names and addresses. */
+/**
+ * Returns the profile's type as Parca and Pyroscope write it, and its rows' names and addresses.
+ */
 function contentsOf({ body }: { body: ArrayBuffer }) {
   const { sampleType, periodType, location, stringTable, ...rest } = Profile.decode(
     gunzipSync(body),

@@ -26,7 +26,9 @@ export function writeEtcdScript(folder: string, command: readonly string[]): voi
   writeFileSync(join(folder, 'etcd'), `#!/bin/sh\nexec ${words.join(' ')} "$@"\n`, { mode: 0o755 })
 }
 
-/** Returns every test and subtest in the output of `go test -v`. One that never ended has failed. */
+/**
+ * Returns every test and subtest in the output of `go test -v`. One that never ended has failed.
+ */
 export function goResults(output: string): Result[] {
   const verdicts = new Map<string, Verdict>()
   for (const [, word = '', name = ''] of output.matchAll(/^(?:=== | *--- )(\w+):? +(\S+)/gm)) {

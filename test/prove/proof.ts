@@ -3,8 +3,8 @@
 import type { Found } from '../support/programs/programs.ts'
 
 /**
- * `undecided`: the checker reached no verdict. `skipped`: it did not run. `excused`: it failed for a
- * listed reason that is not a fault of this server. None of the three counts as passed.
+ * `undecided`: the checker reached no verdict. `skipped`: it did not run. `excused`: it failed for
+ * a listed reason that is not a fault of this server. None of the three counts as passed.
  */
 export const VERDICTS = ['passed', 'failed', 'undecided', 'skipped', 'excused'] as const
 export type Verdict = (typeof VERDICTS)[number]

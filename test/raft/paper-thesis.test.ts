@@ -12,7 +12,9 @@ import { confStateOf, Disk, encodeConfChange, Member } from './support/member.ts
 import { text, type Options } from './support/member.ts'
 import { Network } from './support/network.ts'
 
-/** A member that leads 1..3, its first entry committed, and the configuration 1 2 3 and learner 4. */
+/**
+ * A member that leads 1..3, its first entry committed, and the configuration 1 2 3 and learner 4.
+ */
 function leader(options: Options = {}, learners: MemberId[] = []): Member {
   const disk = new Disk()
   disk.confState = confStateOf(['1', '2', '3'], learners)

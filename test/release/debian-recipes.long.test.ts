@@ -46,7 +46,9 @@ function isBackedUp(key: string): string {
   return `sudo -u quorate quorate get ${key} --from /var/backups/quorate | grep ${key}`
 }
 
-/** The settings are edited, so an upgrade would ask, and fail, if the package had changed them too. */
+/**
+ * The settings are edited, so an upgrade would ask, and fail, if the package had changed them too.
+ */
 async function installed(release?: ReleaseName, before = ''): Promise<Machine> {
   const site = await Site.open({ ...folders, ...(release && { old: await oldPackage(release) }) })
   onTestFinished(() => site.close())
@@ -243,7 +245,8 @@ describe.skipIf(isMissing(...SITE_NEEDS))(suiteName('the Debian package', ...SIT
     })
   })
 
-  // Later packages write the link's drop-in when they are installed, which would hide a missing one.
+  // Later packages write the link's drop-in when they are installed, which would hide a missing
+  // one.
   const named = findRelease('0.7.0')
   describe.skipIf(isMissing(named))(suiteName("over a unit with the backup's path", named), () => {
     beforeAll(async () => void (await oldPackage('0.7.0')), BUILD_TIMEOUT_MS)

@@ -1,6 +1,6 @@
 /**
- * The Node that the tests pack into a release. They may themselves run on a distribution's, which needs
- * a shared library and cannot be packed, so the others in PATH count too.
+ * The Node that the tests pack into a release. They may themselves run on a distribution's, which
+ * needs a shared library and cannot be packed, so the others in PATH count too.
  */
 
 import { spawnSync } from 'node:child_process'

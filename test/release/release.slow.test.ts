@@ -114,7 +114,7 @@ describe.skipIf(isSkipped)(suiteName(`a release${unfit ?? ''}`, DPKG), () => {
     expect(warning).toBe(warningOn(PACKED_NODE.version, new Date().toISOString()))
   })
 
-  test('lists Node, the bundled packages and the installed ones, each with its licence', () => {
+  test('lists Node, the bundled packages and the installed ones, each with its license', () => {
     const { components } = JSON.parse(read(installed, 'sbom.cdx.json')) as Sbom
     const listed = components.map((one) => `${one.name} ${one.version ?? ''}`.trim())
     const bundled = read(ROOT, 'dist/licenses.txt').match(/^[@a-z]\S* \d+\.\d+\.\d+$/gm) ?? []
@@ -206,7 +206,7 @@ print(JsonStrictValidator(SchemaVersion.V1_6).validate_str(sys.argv[1]))`
 
     test('for a program that is not Node', () => expectRefusal(['--node', 'true'], /is not Node/))
 
-    test("without Node's licence", () => {
+    test("without Node's license", () => {
       expectRefusal(['--node-license', join(folder, 'absent')], /cannot find the licence/)
     })
 

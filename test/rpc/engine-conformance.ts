@@ -341,7 +341,7 @@ export function engineConformance(
         expect(await connection.call('/test.Text/Unary', 'x', { deadlineMs: Infinity })).toBe('NaN')
       })
 
-      test('a call that has ended is not cancelled afterwards', async () => {
+      test('a call that has ended is not canceled afterwards', async () => {
         let isCancelled = false
         const { client } = bind(
           await serve([
@@ -713,7 +713,7 @@ export function engineConformance(
         healthy.end()
       })
 
-      test("a stream's handler is cancelled when a malformed message ends the call", async () => {
+      test("a stream's handler is canceled when a malformed message ends the call", async () => {
         const cancelled = deferred<boolean>()
         const method = defineBidi('/test.Text/Bidi', TEXT_CODEC, (requests, responses, context) => {
           requests.onMessage((text) => responses.send(text))
@@ -802,7 +802,7 @@ export function engineConformance(
         session.destroy()
       })
 
-      test('garbage on neighbouring connections does not disturb a stream', async () => {
+      test('garbage on neighboring connections does not disturb a stream', async () => {
         const { client } = bind(await serve([echo]))
         const stream = client().bidi('/test.Text/Echo')
         const ended = collect(stream)

@@ -66,7 +66,7 @@ test('one port serves gRPC and HTTP/1.1', async () => {
   expect(await bodyOf(await httpGet(listener.port, '/health'))).toBe('GET /health\n')
 })
 
-test('a connection whose first bytes come one by one is recognised', async () => {
+test('a connection whose first bytes come one by one is recognized', async () => {
   const socket = (await serve()).socket()
   const answer = read(socket)
   for (const character of 'GET /slow HTTP/1.1\r\nConnection: close\r\nHost: x\r\n\r\n') {
@@ -128,7 +128,7 @@ test('a client that sends too little to detect its protocol is closed after the 
   await expect.poll(() => harness!.accounts.governor.connections).toBe(0)
 })
 
-test('a connection that was recognised in time is not closed by the sniff timeout', async () => {
+test('a connection that was recognized in time is not closed by the sniff timeout', async () => {
   const { client } = bound(await serve({ sniffTimeoutMs: 1000 }))
   const stream = client().bidi('/test.Text/Echo')
   const ended = collect(stream)
@@ -141,7 +141,7 @@ test('a connection that was recognised in time is not closed by the sniff timeou
   expect((await ended).status.code).toBe(0)
 })
 
-test('a connection that is reset before it is recognised does not affect others', async () => {
+test('a connection that is reset before it is recognized does not affect others', async () => {
   const { socket, client } = bound(await serve())
   const reset = socket()
   await once(reset, 'connect')

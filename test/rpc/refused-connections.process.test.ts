@@ -1,7 +1,7 @@
 /** A refused client learns the reason in every protocol. */
 
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
-import { Dialler } from '../../src/client/dial.ts'
+import { Dialer } from '../../src/client/dial.ts'
 import type { DialOptions } from '../../src/client/dial-options.ts'
 import type { ConnectionAccount } from '../../src/memory/connection-account.ts'
 import { defineUnary } from '../../src/rpc/engine.ts'
@@ -46,7 +46,7 @@ async function dial(scheme: string): Promise<void> {
   const endpoints = [`${scheme}://localhost:${harness.listener.port}`]
   const end = new AbortController()
   const options = { endpoints, tls, dialTimeoutMs: 20_000 } as DialOptions
-  await new Dialler(options).dial(end.signal).finally(() => end.abort())
+  await new Dialer(options).dial(end.signal).finally(() => end.abort())
 }
 
 describe.each([

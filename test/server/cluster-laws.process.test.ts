@@ -1,4 +1,7 @@
-/** Property-based partition tests: fast-check draws schedules of writes, partitions and crashes for three members. */
+/**
+ * Property-based partition tests: fast-check draws schedules of writes, partitions and crashes for
+ * three members.
+ */
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

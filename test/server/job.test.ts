@@ -1,6 +1,7 @@
 /**
- * Makes each background job fail in turn. A rejection that nobody handles stops the process, so the tests
- * collect those. A job that spun without yielding would keep the cluster's clock from advancing.
+ * Makes each background job fail in turn. A rejection that nobody handles stops the process, so the
+ * tests collect those. A job that spun without yielding would keep the cluster's clock from
+ * advancing.
  */
 
 import { afterEach, beforeEach, describe, expect, it, vi, type MockInstance } from 'vitest'

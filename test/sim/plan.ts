@@ -141,7 +141,10 @@ const SEARCHED = 8
 const AUTH_SHARE = 0.04
 /** The share of schedules whose clients repeat their calls. */
 const IMPATIENT_SHARE = 0.1
-/** Only later seeds choose a scenario, `lasting` or a short log, so that earlier ones keep their schedules. */
+/**
+ * Only later seeds choose a scenario, `lasting` or a short log, so that earlier ones keep their
+ * schedules.
+ */
 const SCENARIOS_AFTER_SEED = 100_000
 const SCENARIO_SHARE = 0.1
 const LASTING_SHARE = 0.15

@@ -1,4 +1,6 @@
-/** The short run of the simulator: past failures, and one brief schedule with all kinds of faults. */
+/**
+ * The short run of the simulator: past failures, and one brief schedule with all kinds of faults.
+ */
 
 import { expect, test } from 'vitest'
 import { failure } from './report/failure.ts'

@@ -2,7 +2,7 @@
  * Runs one schedule, from its plan to its verdict.
  *
  *     0            duration                settled              +5 s        +14 s
- *     ├───── faults ─────┤─ everything is healed ─┤─ calls must be answered ─┤─ leases end ─┤ checks
+ *     ├───── faults ─────┤─ everything is healed ─┤─ calls must be answered ─┤─ leases end ─┤
  */
 
 import { Census } from './report/census.ts'

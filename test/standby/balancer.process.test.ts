@@ -1,4 +1,6 @@
-/** Promotions of a standby that reaches its source through a balancer, which drops a fenced source. */
+/**
+ * Promotions of a standby that reaches its source through a balancer, which drops a fenced source.
+ */
 
 import dns from 'node:dns'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'

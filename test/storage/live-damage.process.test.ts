@@ -1,4 +1,6 @@
-/** Damage that no record's checksum shows stops the member, and never reaches a copy of its data. */
+/**
+ * Damage that no record's checksum shows stops the member, and never reaches a copy of its data.
+ */
 
 import { existsSync } from 'node:fs'
 import { open, readdir, readFile } from 'node:fs/promises'

@@ -1,4 +1,6 @@
-/** Data that came with a container image lies in a lower layer, whose directories cannot be renamed. */
+/**
+ * Data that came with a container image lies in a lower layer, whose directories cannot be renamed.
+ */
 
 import { execFile } from 'node:child_process'
 import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises'

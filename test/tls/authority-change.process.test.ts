@@ -1,4 +1,7 @@
-/** A change of CA: namesakes and expired CAs in the file. No certificate here names its issuer's key. */
+/**
+ * A change of CA: namesakes and expired CAs in the file. No certificate here names its issuer's
+ * key.
+ */
 
 import { readFile } from 'node:fs/promises'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'

@@ -144,7 +144,7 @@ test.each<Partial<TlsSettings>>([
   )
 })
 
-test('the certificate rules also apply to the dialled member', async () => {
+test('the certificate rules also apply to the dialed member', async () => {
   const { b } = await start({ allowedNames: ['nobody'] })
   const failure = 'failed to connect to a peer'
   await eventually(() => b.log.of(failure).length > 0)

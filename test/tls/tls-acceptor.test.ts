@@ -1,4 +1,4 @@
-/** Behaviour of the TLS acceptor that the client and peer tests do not cover. */
+/** Behavior of the TLS acceptor that the client and peer tests do not cover. */
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'

@@ -21,7 +21,9 @@ export interface SnapshotSummary {
   readonly digest: string
   /** The records of its last revision, unless a compaction may have removed some. */
   readonly lastRecords: readonly Uint8Array[] | undefined
-  /** The `checksumOf` the records of the probed revision, unless a compaction may have removed some. */
+  /**
+   * The `checksumOf` the records of the probed revision, unless a compaction may have removed some.
+   */
   readonly probed: number | undefined
 }
 

@@ -5,7 +5,7 @@
  *     quorate-CLUSTER-CHAIN-FROM-TO-WRITER.revisions   everything received between two positions
  *     quorate-CLUSTER-CHAIN-FROM-TO-WRITER.silence     a time without contact to the source
  *     quorate-CLUSTER-CHAIN-POSITION.rejected          the chain failed a check after this position
- *     .quorate-CLUSTER-CHAIN-POSITION-NUMBER.closed    the timeline with this number replaced the chain
+ *     .quorate-CLUSTER-CHAIN-POSITION-NUMBER.closed    timeline NUMBER replaced the chain
  */
 
 import { randomBytes } from 'node:crypto'

@@ -1,6 +1,6 @@
 /**
- * Finds the times that a clock has made uncertain. A timeline that begins before the previous one ends
- * shows that one of two clocks was wrong, but not which:
+ * Finds the times that a clock has made uncertain. A timeline that begins before the previous one
+ * ends shows that one of two clocks was wrong, but not which:
  *
  *     timeline 1   ────    ──────    ───
  *     timeline 2         ──                  ──────      ──: contact to the source

@@ -10,8 +10,8 @@ import { nextTurn } from '../../server/turn.ts'
 const MODULUS = 2 ** 52
 const DELETED = -1
 /**
- * Yields after each slice, so that the thread can write the log and collect the records that it has read.
- * A record's objects count as `recordBytes`.
+ * Yields after each slice, so that the thread can write the log and collect the records that it has
+ * read. A record's objects count as `recordBytes`.
  */
 const SLICE = { bytes: 512 * 1024, recordBytes: 256 }
 

@@ -2,7 +2,8 @@
  * Follows the leases and users of a cluster from a snapshot through the log.
  *
  * After a change of leader, two writers overlap, and the new one's clock may be behind. Each logs a
- * change only once, so an entry yields only to a newer one about the same lease, or about the users.
+ * change only once, so an entry yields only to a newer one about the same lease, or about the
+ * users.
  */
 
 import { orderOfUsers, type AuthState } from '../../auth/auth-state.ts'
@@ -11,7 +12,9 @@ import { authRecords, readAuth, roleRecord, userRecord } from '../../server/etcd
 import type { EtcdState } from '../../server/etcd-files/etcd-state.ts'
 import type { LeasesEntry, UsersEntry } from './log-format.ts'
 
-/** Older users within this time come from a former writer. Later, the source has gone back to them. */
+/**
+ * Older users within this time come from a former writer. Later, the source has gone back to them.
+ */
 const OVERLAP_MS = 10_000
 
 export class Ledger {

@@ -14,7 +14,9 @@ import type { PackedRevisions, StampRun } from '../ports.ts'
 export interface RevisionsEntry<Revisions = readonly (readonly Uint8Array[])[]> {
   readonly type: 'revisions'
   readonly time: number
-  /** The source had none of these revisions at this time. Releases up to 0.9.0 did not record it. */
+  /**
+   * The source had none of these revisions at this time. Releases up to 0.9.0 did not record it.
+   */
   readonly afterMs?: number
   readonly first: number
   readonly revisions: Revisions
@@ -64,7 +66,9 @@ const HASH_BYTES = 32
 const HEADER_BYTES_MAX = 512
 const packer = new Packr({ useRecords: false, variableMapSize: true })
 
-/** Collects the entries of one file. It encodes each at once, because the source reuses its memory. */
+/**
+ * Collects the entries of one file. It encodes each at once, because the source reuses its memory.
+ */
 export class LogEncoder {
   readonly #entries = new PackBuffer()
   #count = 0

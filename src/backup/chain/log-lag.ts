@@ -3,8 +3,8 @@
  * backup logged something does not show that, because the backup may have been catching up:
  *
  *     written     7  8  9  10
- *     logged      7                8 9 ✗        the log ends late, but is complete only until 9 was written
- *                   └── outage ──┘
+ *     logged      7                8 9 ✗        the log ends late, but is complete
+ *                   └── outage ──┘              only until 9 was written
  */
 
 import type { StampRun } from '../ports.ts'
@@ -18,9 +18,13 @@ interface Lag {
   readonly seenMs: number
 }
 
-/** A source reports its progress twice a second, so a revision that takes longer than this is late. */
+/**
+ * A source reports its progress twice a second, so a revision that takes longer than this is late.
+ */
 const LATE_MS = 1000
-/** A writer logs a longer pause as an outage. So after this long without either, it has caught up. */
+/**
+ * A writer logs a longer pause as an outage. So after this long without either, it has caught up.
+ */
 const CAUGHT_UP_MS = 3000
 
 export class LogLag {
@@ -41,7 +45,9 @@ export class LogLag {
     this.#lag = time - sinceMs > LATE_MS ? { sinceMs, seenMs: time } : undefined
   }
 
-  /** Returns the time up to which the log is complete without the given revision, which is the next. */
+  /**
+   * Returns the time up to which the log is complete without the given revision, which is the next.
+   */
   completeBefore({ time, afterMs }: RevisionsEntry, stamp: StampRun | undefined): number {
     if (stamp !== undefined) return stamp[2]
     // Releases up to 0.9.0 recorded only the arrival.

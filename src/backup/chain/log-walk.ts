@@ -36,7 +36,10 @@ export function walkLog(chain: Chain, base: Position, limit: Position): LogWalk 
   return { files, stop: { kind: 'missing', name: missingLogName(chain, reached), reached } }
 }
 
-/** Returns the name of the file that should follow a position, or a pattern if nothing shows its end. */
+/**
+ * Returns the name of the file that should follow a position, or a pattern if nothing shows its
+ * end.
+ */
 export function missingLogName(chain: Chain, reached: Position): string {
   const next = chain.log.find(({ from }) => isBeyond(from, reached))
   if (next === undefined) return `${nameStart(chain, reached)}-*`

@@ -52,8 +52,9 @@ export async function inferPositions(
 }
 
 /**
- * Returns the chain of the snapshots before a cluster's first position. A record is written before its
- * timeline's positions, so a snapshot that has lost its position is older than any record that is left.
+ * Returns the chain of the snapshots before a cluster's first position. A record is written before
+ * its timeline's positions, so a snapshot that has lost its position is older than any record that
+ * is left.
  */
 function chainBefore(next: PlainPosition | undefined, records: readonly TimelineRecord[]): string {
   if (next === undefined) return FIRST_CHAIN_ID
@@ -63,7 +64,10 @@ function chainBefore(next: PlainPosition | undefined, records: readonly Timeline
   return parent?.clusterId === next.clusterId ? parent.chainId : next.chainId
 }
 
-/** Takes one cluster's files by time. Each continues the chain of the one before, unless it went back. */
+/**
+ * Takes one cluster's files by time. Each continues the chain of the one before, unless it went
+ * back.
+ */
 function positionsOf(
   files: readonly PlainFile[],
   known: ReadonlyMap<string, PlainPosition>,
@@ -164,8 +168,8 @@ function follows(
   const { parent } = record
   if (parent?.clusterId !== chain.clusterId) return false
   if (parent.chainId === chain.chainId) return true
-  // The last log files of an earlier ancestor may outlast its child's record. A release that writes no
-  // records may also have run later, which only the times show.
+  // The last log files of an earlier ancestor may outlast its child's record. A release that writes
+  // no records may also have run later, which only the times show.
   const isRemnant = chain.ranges.every(({ kind }) => kind === 'orphaned')
   const own = chains.find((one) => isSame(one, record))
   return isRemnant && own !== undefined && chain.newest.to.timeMs < own.end.timeMs

@@ -43,7 +43,10 @@ export async function searchSnapshots(
   return otherwise
 }
 
-/** Returns undefined for a file that is damaged or gone. Rejects if the store fails, or lacks its key. */
+/**
+ * Returns undefined for a file that is damaged or gone. Rejects if the store fails, or lacks its
+ * key.
+ */
 async function checkStored(store: BackupStore, name: string): Promise<CheckedSnapshot | undefined> {
   try {
     return await store.withFile(name, (path) => checkSnapshot(path).catch(() => undefined))
@@ -55,8 +58,8 @@ async function checkStored(store: BackupStore, name: string): Promise<CheckedSna
 
 /**
  * Starts from the plan's best snapshot, or with `isFromStart` from the first that the log connects.
- * Rejects with a DamagedPlan if a file is damaged or missing. Rejects too if the plan promises the state
- * at a time, and the log does not prove it.
+ * Rejects with a DamagedPlan if a file is damaged or missing. Rejects too if the plan promises the
+ * state at a time, and the log does not prove it.
  */
 export async function readPlan(
   store: BackupStore,

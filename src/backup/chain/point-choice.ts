@@ -1,4 +1,6 @@
-/** Lists a repository and plans a restore from it, for the callers that want a refusal as an error. */
+/**
+ * Lists a repository and plans a restore from it, for the callers that want a refusal as an error.
+ */
 
 import { keysText } from '../../base/amounts.ts'
 import type { BackupStore } from '../stores/backup-store.ts'
@@ -54,7 +56,9 @@ async function errorOf(store: BackupStore, catalog: Catalog, refusal: Refusal): 
   return new Error(refusalText(catalog, refusal, (rival) => contents.get(rival) ?? ''))
 }
 
-/** Reads a timeline to its end, because the number of keys shows best which one has lost its data. */
+/**
+ * Reads a timeline to its end, because the number of keys shows best which one has lost its data.
+ */
 async function contentsOf(
   store: BackupStore,
   catalog: Catalog,

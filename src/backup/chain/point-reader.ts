@@ -47,7 +47,10 @@ export interface PointSink {
   /** Returns the leases of the live keys, once all records have been added. */
   readonly leasesInUse?: () => ReadonlySet<bigint>
   readonly onRead?: OnRead | undefined
-  /** Runs after the snapshot and before each revision, with the time at which the backup received it. */
+  /**
+   * Runs after the snapshot and before each revision, with the time at which the backup received
+   * it.
+   */
   readonly onRevision?: (revision: number, timeMs: number, stamp: StampRun | undefined) => void
   readonly warn?: ((text: string) => void) | undefined
 }
@@ -267,7 +270,8 @@ class Replay {
       const stamps = stampsOf(entry)
       for (const [offset, records] of entry.revisions.entries()) {
         const stamp = stamps[offset]
-        // A stamp has the time of the write, and the entry the time at which the backup received it.
+        // A stamp has the time of the write, and the entry the time at which the backup received
+        // it.
         const [, , stampMs = Infinity] = stamp ?? []
         const revisionMs = Math.min(entry.time, stampMs)
         const isBeyond = this.revision === last || revisionMs > timeMs
@@ -292,7 +296,9 @@ class Replay {
     return []
   }
 
-  /** A writer whose clock is behind the cluster's seems to receive a revision before it was written. */
+  /**
+   * A writer whose clock is behind the cluster's seems to receive a revision before it was written.
+   */
   #isStampedLater(stampMs: number, receivedMs: number): boolean {
     if (stampMs <= (this.#target.askedMs ?? Infinity)) return false
     if (stampMs - receivedMs <= SKEW_MS) return true

@@ -66,7 +66,9 @@ interface RangeFields {
   readonly extent: Position
 }
 
-/** One snapshot of a plain backup. No log leads to it or from it, so its positions are all equal. */
+/**
+ * One snapshot of a plain backup. No log leads to it or from it, so its positions are all equal.
+ */
 export interface PlainRange extends RangeFields {
   readonly kind: 'plain'
   /**
@@ -76,7 +78,10 @@ export interface PlainRange extends RangeFields {
   readonly revision: number | undefined
 }
 
-/** A snapshot of a continuous backup whose log has expired or not begun. Its positions are all equal. */
+/**
+ * A snapshot of a continuous backup whose log has expired or not begun. Its positions are all
+ * equal.
+ */
 export interface SnapshotRange extends RangeFields {
   readonly kind: 'snapshot'
 }

@@ -1,6 +1,6 @@
 /**
- * The outcomes of `planRestore`. They are plain data, which a test can compare and a thread can post
- * to another.
+ * The outcomes of `planRestore`. They are plain data, which a test can compare and a thread can
+ * post to another.
  */
 
 import type { ChainId } from './chain-names.ts'
@@ -42,13 +42,16 @@ export interface RestorePlan extends ChainId {
   /** The snapshots to start from, best first. The next one stands in for a damaged one. */
   readonly snapshots: readonly Snapshot[]
   /**
-   * The names of the log files that lead from the best snapshot to the state, in order. Undefined if
-   * the state is that of a snapshot alone. A reader may use others too: a writer may merge these.
+   * The names of the log files that lead from the best snapshot to the state, in order. Undefined
+   * if the state is that of a snapshot alone. A reader may use others too: a writer may merge
+   * these.
    */
   readonly log: readonly string[] | undefined
   /** Reading stops here. */
   readonly until: ReadEnd
-  /** For a target that is a time, only reading finds the revision, and this is the first possible. */
+  /**
+   * For a target that is a time, only reading finds the revision, and this is the first possible.
+   */
   readonly revision: number
   /** The time of the state. Undefined if only reading finds it. */
   readonly timeMs: number | undefined
@@ -63,7 +66,10 @@ export type PlanWarning =
   | { readonly kind: 'stale'; readonly targetMs: number; readonly stateMs: number }
   /** The backup had no contact to the source between `sinceMs` and the target. */
   | { readonly kind: 'outage'; readonly sinceMs: number }
-  /** The keys come from the history inside a later snapshot, which has only its own users and leases. */
+  /**
+   * The keys come from the history inside a later snapshot, which has only its own users and
+   * leases.
+   */
   | { readonly kind: 'later-snapshot'; readonly at: Position }
 
 export interface SavedRevision {

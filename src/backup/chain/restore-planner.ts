@@ -68,7 +68,8 @@ function oneFamily(catalog: Catalog, target: BackupTarget): Lineage[] | Refusal 
   let lineages = [...catalog.lineages]
   if (lineages.length === 0) return { kind: 'no-backups' }
 
-  // The snapshots of release 0.1.0 name no cluster. Beside newer files, only their number selects them.
+  // The snapshots of release 0.1.0 name no cluster. Beside newer files, only their number selects
+  // them.
   const named = lineages.filter((lineage) => lineage.family !== '')
   if (named.length > 0 && timeline === undefined) lineages = named
 
@@ -151,7 +152,9 @@ function hasPassed({ root, last }: Lineage, revision: number): boolean {
   return revision <= last.end.revision || !hasKnownRevision(last.newest)
 }
 
-/** A time means the last lineage that had begun by then, unless an earlier one was still growing. */
+/**
+ * A time means the last lineage that had begun by then, unless an earlier one was still growing.
+ */
 function lineagesAt(lineages: Lineage[], timeMs: number): Lineage[] {
   const begun = lineages.filter((lineage) => startMsOf(lineage) <= timeMs)
   const started = begun.filter(

@@ -1,4 +1,7 @@
-/** The `usersVersion` of a log file: the auth revision, and whether authentication is on, as in "12 on". */
+/**
+ * The `usersVersion` of a log file: the auth revision, and whether authentication is on, as in "12
+ * on".
+ */
 
 import type { AuthState } from '../../auth/auth-state.ts'
 

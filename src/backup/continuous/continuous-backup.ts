@@ -103,8 +103,8 @@ export class ContinuousBackup {
   }
 
   /**
-   * Outlasts every failure. Once `signal` aborts, it writes what it has received and resolves, without
-   * asking the source for more. A clean stop calls `finish` first.
+   * Outlasts every failure. Once `signal` aborts, it writes what it has received and resolves,
+   * without asking the source for more. A clean stop calls `finish` first.
    */
   async run(signal: AbortSignal): Promise<void> {
     this.#signal = signal
@@ -139,7 +139,9 @@ export class ContinuousBackup {
     }
   }
 
-  /** Asks for a snapshot ahead of the schedule, which checks the log and replaces a damaged chain. */
+  /**
+   * Asks for a snapshot ahead of the schedule, which checks the log and replaces a damaged chain.
+   */
   requestSnapshot(): void {
     this.#requests++
   }
@@ -244,7 +246,9 @@ export class ContinuousBackup {
     return hasOldUsers || hasOldKey || isFarBehind || isRequested ? 'insufficient' : 'sufficient'
   }
 
-  /** Continues the cluster's last timeline, which another writer may have begun, or says why not. */
+  /**
+   * Continues the cluster's last timeline, which another writer may have begun, or says why not.
+   */
   async #resume(clusterId: string, signal: AbortSignal): Promise<Break | undefined> {
     const { store, clock, report } = this.#parts
     const old = this.#recorder

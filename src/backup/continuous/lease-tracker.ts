@@ -26,7 +26,9 @@ export class LeaseTracker {
     return this.#known.size
   }
 
-  /** Asks for new leases' TTLs at once, while they still exist. After a failure, `poll` asks again. */
+  /**
+   * Asks for new leases' TTLs at once, while they still exist. After a failure, `poll` asks again.
+   */
   notice(revisions: readonly WholeRevision[], others: readonly bigint[] = []): void {
     for (const lease of others) if (!this.#known.has(lease)) this.#unknown.add(lease)
     for (const { changes } of revisions) {

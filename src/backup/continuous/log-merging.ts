@@ -14,8 +14,8 @@ type Files = Chain['log']
 type OnDamage = (name: string, phrase: string) => void
 
 /**
- * Merges one writer's files into one for each past minute, and those into one for each past hour. The
- * parts stay until the next call, so that a listing made in the meantime misses nothing.
+ * Merges one writer's files into one for each past minute, and those into one for each past hour.
+ * The parts stay until the next call, so that a listing made in the meantime misses nothing.
  */
 export async function mergeLog(
   store: SmallFiles,

@@ -74,8 +74,8 @@ export class LogWriter {
   }
 
   /**
-   * Records contact to the source, with any new revisions, of which it had none at `afterMs`. Resolves
-   * when there is room for more.
+   * Records contact to the source, with any new revisions, of which it had none at `afterMs`.
+   * Resolves when there is room for more.
    */
   async addRevisions(batch: SourceBatch, afterMs: number): Promise<void> {
     const { revisions: whole, packed, stamps } = batch

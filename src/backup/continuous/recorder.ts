@@ -20,7 +20,9 @@ export interface RecorderParts extends Pick<LogWriterParts, 'fileBytes'> {
   readonly writeIntervalMs: number
   readonly writer: string
   readonly failures: FailureLog
-  /** The pause between two polls of the leases. Half of it is the pause between progress requests. */
+  /**
+   * The pause between two polls of the leases. Half of it is the pause between progress requests.
+   */
   readonly pollMs: number
 }
 
@@ -84,8 +86,8 @@ export class Recorder {
   /** The next `#inStepMs`, because a source that never pauses may always be a little ahead. */
   #goal: Position | undefined
   /**
-   * The last `#inStepMs` at which nothing was waiting to be written. An idle source gets a file only
-   * every ten polls, so the log's end understates how long the backup was complete.
+   * The last `#inStepMs` at which nothing was waiting to be written. An idle source gets a file
+   * only every ten polls, so the log's end understates how long the backup was complete.
    */
   #completeMs = 0
   #hasFollowed = false
@@ -150,7 +152,8 @@ export class Recorder {
     this.#leases.restate()
     const current = await this.#parts.source.usersUnless?.('')
     this.#logUsers(current ?? users)
-    // A restore ignores the entries before its snapshot, so a change during the download is stated again.
+    // A restore ignores the entries before its snapshot, so a change during the download is stated
+    // again.
     if (current && current.version !== users.version) await this.reach(this.log.received)
   }
 
@@ -172,7 +175,10 @@ export class Recorder {
     return false
   }
 
-  /** Makes the revisions up to `revision` and the current leases durable, unless a failure prevents it. */
+  /**
+   * Makes the revisions up to `revision` and the current leases durable, unless a failure prevents
+   * it.
+   */
   async saveUpTo(revision: number): Promise<void> {
     if (!(await this.#waitFor(() => this.#isConfirmed && this.log.received.revision >= revision)))
       return
@@ -275,7 +281,9 @@ export class Recorder {
     }
   }
 
-  /** Leases and users wait for this, because a restore takes any entry as a sign of a working watch. */
+  /**
+   * Leases and users wait for this, because a restore takes any entry as a sign of a working watch.
+   */
   #isFollowing(): boolean {
     const { clock, pollMs, failures } = this.#parts
     if (!this.#isConfirmed || this.break !== undefined || failures.has('follow')) return false

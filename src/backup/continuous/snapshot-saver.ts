@@ -41,7 +41,10 @@ interface FailedCheck extends Break {
   readonly trusted?: Position | undefined
 }
 
-/** A member's memory budget has room for one large file of the log, so only small ones are fetched ahead. */
+/**
+ * A member's memory budget has room for one large file of the log, so only small ones are fetched
+ * ahead.
+ */
 const CHECK_AHEAD_BYTES = 512 * 1024
 
 export class SnapshotSaver {

@@ -1,4 +1,6 @@
-/** Decides when a continuous backup takes a snapshot. It is pure: all times are monotonic arguments. */
+/**
+ * Decides when a continuous backup takes a snapshot. It is pure: all times are monotonic arguments.
+ */
 
 export type LogState =
   /** There is no log, or the source cannot continue it. */

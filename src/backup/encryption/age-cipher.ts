@@ -50,7 +50,9 @@ function encrypted(read: ReadChunk, key: BackupKey): Promise<Chunks> {
   return encrypter.encrypt(streamOf(read))
 }
 
-/** Tries every key unless the header names one of them, because that name may be the damaged part. */
+/**
+ * Tries every key unless the header names one of them, because that name may be the damaged part.
+ */
 async function decrypt(
   header: AgeHeader | undefined,
   read: ReadChunk,

@@ -1,6 +1,6 @@
 /**
- * The cipher of a server's main thread, which reads the backup only at a start. It works in a thread
- * that ends when it is idle, so the package leaves no memory behind.
+ * The cipher of a server's main thread, which reads the backup only at a start. It works in a
+ * thread that ends when it is idle, so the package leaves no memory behind.
  */
 
 import { MessageChannel, Worker } from 'node:worker_threads'

@@ -1,4 +1,6 @@
-/** The port to the age format. Its arguments and results are plain data, which a thread can post. */
+/**
+ * The port to the age format. Its arguments and results are plain data, which a thread can post.
+ */
 
 export interface BackupKey {
   /** `AGE-SECRET-KEY-1…` */

@@ -1,6 +1,6 @@
 /**
- * The layer that encrypts snapshots and log files, under their usual names. Every store has it, since
- * a process without a key must recognize such files too.
+ * The layer that encrypts snapshots and log files, under their usual names. Every store has it,
+ * since a process without a key must recognize such files too.
  *
  * - Reading goes by a file's header. A damaged file is passed on as it is, and fails its checksum.
  * - Writing and removing go by the key mark: they need every key that it lists.
@@ -171,7 +171,9 @@ export class EncryptingStore implements BackupStore {
     })
   }
 
-  /** Resolves with undefined for plain text. Rejects unless this process has every key of the mark. */
+  /**
+   * Resolves with undefined for plain text. Rejects unless this process has every key of the mark.
+   */
   async #writingKey(): Promise<BackupKey | undefined> {
     const { first, all = [] } = (await this.#keyring?.file.keys()) ?? {}
     const findMissing = (): string | undefined =>

@@ -17,8 +17,8 @@ export class KeyCensus {
   }
 
   /**
-   * Reads those of `files` that the store has not read yet, and returns a line for each key and one for
-   * plain text. Returns none if there is no sign of encryption.
+   * Reads those of `files` that the store has not read yet, and returns a line for each key and one
+   * for plain text. Returns none if there is no sign of encryption.
    */
   async lines(
     store: BackupStore,

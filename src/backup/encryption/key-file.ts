@@ -1,4 +1,6 @@
-/** Reads the file of --backup-key-file: age's identities, one on each line. No message quotes it. */
+/**
+ * Reads the file of --backup-key-file: age's identities, one on each line. No message quotes it.
+ */
 
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,7 +14,10 @@ export interface BackupKeyList {
 }
 
 const FILE_BYTES_MAX = 64 * 1024
-/** The flag may name a folder, because a container sees a replaced file only if its folder is mounted. */
+/**
+ * The flag may name a folder, because a container sees a replaced file only if its folder is
+ * mounted.
+ */
 const NAME_IN_FOLDER = 'backup.key'
 
 export class KeyFile {

@@ -1,6 +1,6 @@
 /**
- * An empty file whose name lists the keys of a repository's newest snapshot and of the log after it.
- * The highest number counts, so it works in a bucket that forbids removals.
+ * An empty file whose name lists the keys of a repository's newest snapshot and of the log after
+ * it. The highest number counts, so it works in a bucket that forbids removals.
  *
  *     no mark                              the newest files decide
  *     .quorate-keys-000000001-age1…-none   a writer has begun to encrypt

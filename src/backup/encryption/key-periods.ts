@@ -1,6 +1,7 @@
 /**
  * Finds the keys that the retained states need. A log may have 170,000 files, so this reads only a
- * sample, and may miss a key that was used briefly between two uses of another. `KeyCensus` reads all.
+ * sample, and may miss a key that was used briefly between two uses of another. `KeyCensus` reads
+ * all.
  */
 
 import type { BackupStore, StoreKeys } from '../stores/backup-store.ts'

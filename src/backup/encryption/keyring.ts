@@ -1,4 +1,7 @@
-/** The keys of one process, with all that it takes to use them. Only a process with a key loads this. */
+/**
+ * The keys of one process, with all that it takes to use them. Only a process with a key loads
+ * this.
+ */
 
 import { tmpdir } from 'node:os'
 import { reasonOf } from '../../base/reason.ts'

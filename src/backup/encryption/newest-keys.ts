@@ -1,4 +1,6 @@
-/** Finds the keys of a repository without a key mark, such as a copy that lacks the hidden files. */
+/**
+ * Finds the keys of a repository without a key mark, such as a copy that lacks the hidden files.
+ */
 
 import { isNotFound } from '../../storage/failure.ts'
 import type { BackupStore, StoredFile } from '../stores/backup-store.ts'

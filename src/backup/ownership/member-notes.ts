@@ -1,9 +1,11 @@
 /**
- * Every member with --backup-to leaves a note in its repository. The notes tell a restore which members
- * the cluster had, whether they all wrote here, and whether the cluster may accept writes at all.
+ * Every member with --backup-to leaves a note in its repository. The notes tell a restore which
+ * members the cluster had, whether they all wrote here, and whether the cluster may accept writes
+ * at all.
  *
  *     quorate-CLUSTER-MEMBER.member
- *     quorate-CLUSTER-MEMBER.member-EDITION    once the bucket has refused to replace it; the highest counts
+ *     quorate-CLUSTER-MEMBER.member-EDITION    if the bucket refuses to replace the note;
+ *                                              the highest edition counts
  */
 
 import { isNotFound } from '../../storage/failure.ts'
@@ -31,7 +33,10 @@ export interface MemberNote {
   readonly signature?: Signature
   readonly role?: ClusterRole
   readonly repositoryId?: string
-  /** `signature` with the last value of each flag that has been dropped. Releases up to 0.7.0 lack it. */
+  /**
+   * `signature` with the last value of each flag that has been dropped. Releases up to 0.7.0 lack
+   * it.
+   */
   readonly fullSignature?: Signature
 }
 

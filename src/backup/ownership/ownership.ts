@@ -46,7 +46,9 @@ export interface Bid {
 }
 
 export interface Ownership {
-  /** Undefined if the repository is empty, or only commands and release 0.4.0 have written there. */
+  /**
+   * Undefined if the repository is empty, or only commands and release 0.4.0 have written there.
+   */
   readonly owner: RepositoryOwner | undefined
   /** Only a bid that is later than the owner. */
   readonly bid: Bid | undefined
@@ -142,7 +144,9 @@ export async function takeRepository(
   return true
 }
 
-/** A bucket may refuse to replace an object. Resolves with false if the owner file counts anyway. */
+/**
+ * A bucket may refuse to replace an object. Resolves with false if the owner file counts anyway.
+ */
 async function updateRecord(store: SmallFiles, next: RepositoryOwner): Promise<boolean> {
   try {
     await writeRepositoryRecord(store, next)

@@ -14,7 +14,9 @@ export interface RepositoryRecord {
   readonly id: string
   /** The only cluster that may write and prune here. */
   readonly owner: string
-  /** The clusters that the owner has replaced, newest first. None of them takes the repository back. */
+  /**
+   * The clusters that the owner has replaced, newest first. None of them takes the repository back.
+   */
   readonly formerOwners: readonly string[]
   /**
    * The operator has named this repository, so the owner's members accept it instead of the one

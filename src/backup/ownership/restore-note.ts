@@ -1,7 +1,7 @@
 /**
- * The note that a restore leaves in its repository. Its name links the new cluster to its origin. It
- * contains the operator's choice of a state, if there was one, for the case that the new cluster is
- * lost before it has saved anything.
+ * The note that a restore leaves in its repository. Its name links the new cluster to its origin.
+ * It contains the operator's choice of a state, if there was one, for the case that the new cluster
+ * is lost before it has saved anything.
  */
 
 import { isCount } from '../../base/field.ts'

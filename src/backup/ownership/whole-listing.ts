@@ -2,7 +2,8 @@
  * Checks a listing that claims to be complete against two files that can be read by their names:
  *
  * - The repository's record sorts after all data files, so a listing that is cut short lacks it.
- * - The leader writes a probe once a listing lacks what it has saved, so a stale listing lacks that.
+ * - The leader writes a probe once a listing lacks what it has saved, so a stale listing lacks
+ *   that.
  */
 
 import { staleListingText, type SmallFiles, type StoredFile } from '../stores/backup-store.ts'

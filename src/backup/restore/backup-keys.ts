@@ -79,8 +79,8 @@ export async function readBackupChanges(
   let changes: Change[] = []
   let snapshotMs: number | undefined
   const onRevision: PointSink['onRevision'] = (revision, receivedMs, stamp) => {
-    // Without a stamp, `history` prints "before TIME" in whole seconds. Rounding up keeps that true:
-    // a write received at 09:41:00.250 is before 09:41:01, but perhaps not before 09:41:00.
+    // Without a stamp, `history` prints "before TIME" in whole seconds. Rounding up keeps that
+    // true: a write received at 09:41:00.250 is before 09:41:01, but perhaps not before 09:41:00.
     const boundMs = Math.ceil(receivedMs / 1000) * 1000
     stamps.set(revision, authorOf(stamp, boundMs))
     // The first call is for the snapshot, whose own revisions have no stamps.

@@ -1,4 +1,7 @@
-/** `quorate restore --empty`: a successor without data, for a repository that has nothing left to restore. */
+/**
+ * `quorate restore --empty`: a successor without data, for a repository that has nothing left to
+ * restore.
+ */
 
 import { INITIAL_AUTH_STATE } from '../../auth/auth-state.ts'
 import type { Logger } from '../../base/ports.ts'

@@ -36,7 +36,10 @@ export interface FolderRestoreOptions
     /** The highest that any of those repositories knows of. */
     readonly highestRevision: number
     readonly wallMs: number
-    /** Runs before the new cluster exists, with the state that was read. A rejection stops the restore. */
+    /**
+     * Runs before the new cluster exists, with the state that was read. A rejection stops the
+     * restore.
+     */
     readonly onRestored: (note: RestoreNote | undefined, clusterId: string) => Promise<void>
   }
   /** No other member is restored, so the revision can be raised beyond every earlier restore. */

@@ -13,7 +13,9 @@ export interface BumpEvidence {
   readonly memberNotes: readonly MemberNote[]
   /** The clusters that own the repository, or have owned it. */
   readonly owners: readonly string[]
-  /** Set if only one member is restored: the highest revision that the others' repositories know of. */
+  /**
+   * Set if only one member is restored: the highest revision that the others' repositories know of.
+   */
   readonly highestElsewhere: number | undefined
   /** Set if the members restore by themselves: the time since the end of the backup. */
   readonly ageMs?: number | undefined
@@ -21,15 +23,17 @@ export interface BumpEvidence {
 
 export interface Bump {
   readonly by: number
-  /** A larger bump, if an earlier restore may have run without leaving a trace in the repository. */
+  /**
+   * A larger bump, if an earlier restore may have run without leaving a trace in the repository.
+   */
   readonly safer: number | undefined
 }
 
 /** Covers a week of lost writes at 1,500 a second. */
 const BUMP = 1_000_000_000
 /**
- * A read-only repository has no trace of an earlier restore. That cluster wrote less than this, so a
- * bump that grows with the clock stays ahead of it.
+ * A read-only repository has no trace of an earlier restore. That cluster wrote less than this, so
+ * a bump that grows with the clock stays ahead of it.
  */
 const REVISIONS_PER_MS = 100
 
@@ -68,7 +72,10 @@ export function bumpBeyond(highest: number, revision: number): number {
   return BUMP * (1 + Math.round((Math.max(highest, revision) - revision) / BUMP))
 }
 
-/** Returns the highest revision that a repository shows to have been used. A note outlasts a lost cluster. */
+/**
+ * Returns the highest revision that a repository shows to have been used. A note outlasts a lost
+ * cluster.
+ */
 export function highestRevision({ lineages, notes }: Catalog): number {
   const saved = lineages.map(({ last }) => last.end.revision)
   const raised = notes.map(({ parent }) => parent.revision + parent.bump)

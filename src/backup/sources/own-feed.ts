@@ -1,6 +1,7 @@
 /**
- * A member as the source of its own backup, which gets the time and the user of each revision too. A
- * watch proves that the history continues and catches up; then the member's `RevisionTail` takes over.
+ * A member as the source of its own backup, which gets the time and the user of each revision too.
+ * A watch proves that the history continues and catches up; then the member's `RevisionTail` takes
+ * over.
  */
 
 import { unpack } from 'msgpackr'

@@ -3,7 +3,9 @@
 import type { MessagePort } from 'node:worker_threads'
 import { reasonOf } from '../../base/reason.ts'
 
-/** An object in another thread. Arguments and results are copied, and an error keeps only its text. */
+/**
+ * An object in another thread. Arguments and results are copied, and an error keeps only its text.
+ */
 export type Remote<Target> = {
   readonly [Name in keyof Target]: Target[Name] extends (...args: infer Args) => infer Result
     ? (...args: Args) => Promise<Awaited<Result>>

@@ -1,7 +1,7 @@
 /**
- * Copies each new revision into a buffer on the main thread, in the form of the backup's log, so that
- * neither thread needs an object for it. The buffers are reused, because every new one brings the main
- * thread's next full GC closer.
+ * Copies each new revision into a buffer on the main thread, in the form of the backup's log, so
+ * that neither thread needs an object for it. The buffers are reused, because every new one brings
+ * the main thread's next full GC closer.
  */
 
 import { PackBuffer } from '../../base/pack-buffer.ts'
@@ -11,7 +11,10 @@ import { EXPIRY, UNSTAMPED } from '../../server/apply/stamp-block.ts'
 import type { AppliedState } from '../../server/member-view.ts'
 import type { StampRun } from '../ports.ts'
 
-/** The revisions after `start` up to `last`. `start` is the previous `last`, unless some were dropped. */
+/**
+ * The revisions after `start` up to `last`. `start` is the previous `last`, unless some were
+ * dropped.
+ */
 export interface Tail {
   readonly start: number
   readonly last: number
@@ -25,7 +28,9 @@ export interface Tail {
 
 const MAX_BYTES = 16 * 1024 * 1024
 
-/** Each feed has a tail of its own: a new timeline's recorder starts before the old one has ended. */
+/**
+ * Each feed has a tail of its own: a new timeline's recorder starts before the old one has ended.
+ */
 export interface TailCalls {
   /** Returns the id for the other calls. */
   openTail(): number

@@ -22,12 +22,17 @@ export interface BackupStore {
   readonly keys?: StoreKeys | undefined
   /** Returns the path or URL of a file, for messages. */
   locationOf(name: string): string
-  /** Lists the complete files whose names start with `prefix`, by name. A missing folder has none. */
+  /**
+   * Lists the complete files whose names start with `prefix`, by name. A missing folder has none.
+   */
   list(prefix?: string): Promise<readonly StoredFile[]>
   has(name: string): Promise<boolean>
   /** Reads a small file. A missing file rejects with the code ENOENT. */
   read(name: string): Promise<Buffer>
-  /** Reads the first bytes of a file that is not empty. Only a store whose `withFile` downloads has it. */
+  /**
+   * Reads the first bytes of a file that is not empty. Only a store whose `withFile` downloads has
+   * it.
+   */
   readStart?(name: string, bytes: number): Promise<Buffer>
   /** Writes or replaces a small file. Resolves once it is durable, and `bytes` may be reused. */
   write(name: string, bytes: Uint8Array): Promise<void>
@@ -39,7 +44,10 @@ export interface BackupStore {
   withFile<Result>(name: string, use: FileUser<Result>): Promise<Result>
   /** Removes a file, if it exists. Resolves with false if the repository forbids removals. */
   remove(name: string): Promise<boolean>
-  /** Removes the remains of writes that were interrupted long ago, for the names that `isOwn` accepts. */
+  /**
+   * Removes the remains of writes that were interrupted long ago, for the names that `isOwn`
+   * accepts.
+   */
   removeAbandoned(isOwn: (name: string) => boolean): Promise<void>
 }
 
@@ -50,7 +58,9 @@ export interface StoreKeys {
   held(): Promise<readonly string[]>
   /** Returns the public key with which this process writes, or "none". Rejects like `held`. */
   writing(): Promise<string>
-  /** Returns the public key in a file's header. Without a key file or a key mark, it assumes "none". */
+  /**
+   * Returns the public key in a file's header. Without a key file or a key mark, it assumes "none".
+   */
   ofFile(name: string): Promise<string>
   /** Whether the key has changed since the newest snapshot. */
   isChanging(): boolean
@@ -66,15 +76,23 @@ export type SmallFiles = Pick<BackupStore, 'list' | 'read' | 'write' | 'remove' 
 export interface StoreOptions {
   /** The URL of an S3-compatible server. It overrides the `AWS_*` variables. */
   readonly s3Endpoint?: string | undefined
-  /** S3 and encryption pass snapshots through this folder. The default is the system's temporary one. */
+  /**
+   * S3 and encryption pass snapshots through this folder. The default is the system's temporary
+   * one.
+   */
   readonly scratchFolder?: string | undefined
   readonly readLimit?: ReadLimit | undefined
-  /** Called for each part of a listing, so that a caller can tell a long one from one that hangs. */
+  /**
+   * Called for each part of a listing, so that a caller can tell a long one from one that hangs.
+   */
   readonly onListed?: (() => void) | undefined
   readonly backupKeyFile?: string | undefined
   /** The caller is a server's main thread, which leaves the cipher to another. */
   readonly needsCipherThread?: boolean
-  /** Gets the public key of each file that is read: "none" for plain text, or undefined if it is unknown. */
+  /**
+   * Gets the public key of each file that is read: "none" for plain text, or undefined if it is
+   * unknown.
+   */
   readonly onKeyOf?: (name: string, keyName: string | undefined) => void
 }
 
@@ -106,7 +124,10 @@ export function savedText(
   return store.keys?.isEncrypted() === true ? `${saved}, encrypted` : saved
 }
 
-/** Whether a write has failed because the repository is read-only or full, as opposed to out of reach. */
+/**
+ * Whether a write has failed because the repository is read-only or full, as opposed to out of
+ * reach.
+ */
 export function isUnwritable(error: unknown): boolean {
   const { code = '' } = error as NodeJS.ErrnoException
   return ['EROFS', 'EACCES', 'EPERM', 'ENOSPC', 'EDQUOT'].includes(code)

@@ -50,7 +50,10 @@ const SLICE_MS = 1
 
 let sliceEndMs = 0
 
-/** Yields between slices, so that a run of thousands keeps out neither other work nor the garbage collector. */
+/**
+ * Yields between slices, so that a run of thousands keeps out neither other work nor the garbage
+ * collector.
+ */
 function blocking<Args extends unknown[], Result>(
   call: (...args: Args) => Result,
 ): (...args: Args) => Promise<Result> {

@@ -121,7 +121,9 @@ export class FolderStore implements BackupStore {
     }
   }
 
-  /** Forgets the files that are gone, and the oldest sizes: a file may have been cut or replaced. */
+  /**
+   * Forgets the files that are gone, and the oldest sizes: a file may have been cut or replaced.
+   */
   #forgetSizes(prefix: string, present: ReadonlySet<string>): void {
     let renewed = 0
     for (const name of this.#sizes.keys()) {

@@ -3,8 +3,8 @@
 import type { BackupStore } from './backup-store.ts'
 
 /**
- * `admit` rejects with the reason if nothing may be written or removed. It gets the name of the last
- * file that was saved, which an old copy of the repository lacks. Reads are not checked.
+ * `admit` rejects with the reason if nothing may be written or removed. It gets the name of the
+ * last file that was saved, which an old copy of the repository lacks. Reads are not checked.
  */
 export function guardedStore(
   store: BackupStore,
@@ -13,8 +13,8 @@ export function guardedStore(
   let lastSaved: string | undefined
   const check = (): Promise<void> => admit(lastSaved)
   const guarded = <Result>(change: () => Promise<Result>): Promise<Result> => check().then(change)
-  // A mount may go away after the first check. The file then lands below the mount point, and the log
-  // would have a gap if it counted as saved.
+  // A mount may go away after the first check. The file then lands below the mount point, and the
+  // log would have a gap if it counted as saved.
   const confirmed = async (name: string, save: () => Promise<void>): Promise<void> => {
     await guarded(save)
     await check()

@@ -1,6 +1,7 @@
 /**
  * Tells an empty folder from the mount point of a file system that is not there. It compares the
- * mounts that the machine's settings declare with the kernel's, and so never touches one that hangs.
+ * mounts that the machine's settings declare with the kernel's, and so never touches one that
+ * hangs.
  */
 
 import { readdirSync, readFileSync, realpathSync } from 'node:fs'
@@ -27,7 +28,9 @@ const LINUX: MountTables = {
   mounted: '/proc/self/mounts',
 }
 
-/** Throws if `folder` belongs on a file system that is not mounted. Unreadable tables prove nothing. */
+/**
+ * Throws if `folder` belongs on a file system that is not mounted. Unreadable tables prove nothing.
+ */
 export function checkMounted(folder: string, tables = LINUX): void {
   const needed = [...mountsIn(tables.fstab), ...mountUnitsIn(tables.units)].filter(
     ({ point }) => point.startsWith('/') && point !== '/' && isWithin(point, resolve(folder)),

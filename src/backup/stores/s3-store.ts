@@ -177,7 +177,9 @@ export class S3Store implements BackupStore {
     })
   }
 
-  /** A policy or Object Lock may forbid it. Pruning runs every minute, so a denial is remembered. */
+  /**
+   * A policy or Object Lock may forbid it. Pruning runs every minute, so a denial is remembered.
+   */
   async remove(name: string): Promise<boolean> {
     if (Date.now() - this.#denied.sinceMs > DENIAL_MS) {
       this.#denied = { names: new Set(), sinceMs: Date.now() }

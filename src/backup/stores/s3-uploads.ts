@@ -1,6 +1,6 @@
 /**
- * Uploads files in a way that the bucket accepts. A policy may demand `If-None-Match`, and a server may
- * lack that header or multipart uploads. Only an attempt shows which.
+ * Uploads files in a way that the bucket accepts. A policy may demand `If-None-Match`, and a server
+ * may lack that header or multipart uploads. Only an attempt shows which.
  */
 
 import { createHash } from 'node:crypto'

@@ -92,8 +92,8 @@ export function expiredFiles(catalog: Catalog, own: Lineage, wanted: Retention):
 }
 
 /**
- * Returns a retention whose snapshots span the longest period in full. Four weeks with a snapshot may
- * be only 14 days apart, from a Sunday night to a Monday morning, but six are more than 28.
+ * Returns a retention whose snapshots span the longest period in full. Four weeks with a snapshot
+ * may be only 14 days apart, from a Sunday night to a Monday morning, but six are more than 28.
  */
 function spanning(retention: Retention): Retention {
   const { hourly, daily, weekly } = retention
@@ -178,7 +178,9 @@ function snapshotsOf({ ranges }: Timeline, { revisionsMs }: Retention): Snapshot
   return own.flatMap(({ snapshots }) => snapshots)
 }
 
-/** Goes back from the end of a timeline's log by `leftMs` of recorded time. Outages do not count. */
+/**
+ * Goes back from the end of a timeline's log by `leftMs` of recorded time. Outages do not count.
+ */
 function spend({ log }: Timeline, leftMs: number): { startMs: number; leftMs: number } {
   let startMs = Infinity
   for (const { kind, from, to } of log.toSorted((a, b) => b.to.timeMs - a.to.timeMs)) {

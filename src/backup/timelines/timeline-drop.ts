@@ -1,7 +1,7 @@
 /**
  * Removes timelines from a repository at the operator's request. Their records stay: they hold a
- * cluster family together, and keep a later timeline from getting the same number. So do the notes of
- * restores, from which a later restore learns which revisions have been used.
+ * cluster family together, and keep a later timeline from getting the same number. So do the notes
+ * of restores, from which a later restore learns which revisions have been used.
  */
 
 import type { BackupStore } from '../stores/backup-store.ts'
@@ -25,7 +25,9 @@ export interface DroppedTimeline {
   readonly files: readonly string[]
 }
 
-/** Throws one sentence if the repository has no such timeline, or would be left without a snapshot. */
+/**
+ * Throws one sentence if the repository has no such timeline, or would be left without a snapshot.
+ */
 export function planDrop(catalog: Catalog, number: number): DropPlan {
   const records = catalog.records.filter((record) => record.number === number)
   if (records.length === 0) {
@@ -95,7 +97,9 @@ function closingsBy({ root }: Lineage, others: readonly Lineage[]): string[] {
   return verdicts.filter(({ closedBy }) => closedBy === root.number).map(({ name }) => name)
 }
 
-/** The data goes oldest first, so the timeline claims its last revision until its last file is gone. */
+/**
+ * The data goes oldest first, so the timeline claims its last revision until its last file is gone.
+ */
 function filesOf(catalog: Catalog, chain: ChainId, saved?: Timeline): string[] {
   const isOwn = (id: ChainId | undefined): boolean => id !== undefined && keyOf(id) === keyOf(chain)
   const data = [

@@ -1,4 +1,6 @@
-/** Decides whether a new snapshot continues what is saved, and records the timeline that it begins. */
+/**
+ * Decides whether a new snapshot continues what is saved, and records the timeline that it begins.
+ */
 
 import type { BackupStore } from '../stores/backup-store.ts'
 import { headOf, type Catalog, type Timeline } from '../chain/catalog.ts'
@@ -60,8 +62,9 @@ export async function lastLogged(
 }
 
 /**
- * Returns a break if the snapshot, which was probed at the tip, has left the saved history. A member
- * may lag or be cut off, so an older snapshot is refused unless the whole cluster has gone back.
+ * Returns a break if the snapshot, which was probed at the tip, has left the saved history. A
+ * member may lag or be cut off, so an older snapshot is refused unless the whole cluster has gone
+ * back.
  */
 export async function findRollback(
   source: BackupSource,

@@ -1,4 +1,7 @@
-/** `quorate backup --claim`, and the check that keeps the command out of another cluster's repository. */
+/**
+ * `quorate backup --claim`, and the check that keeps the command out of another cluster's
+ * repository.
+ */
 
 import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import { guardedStore } from '../../backup/stores/guarded-store.ts'
@@ -20,7 +23,9 @@ export async function claim(store: BackupStore, client: EtcdClient): Promise<voi
   ])
 }
 
-/** Returns ports whose store refuses every change while the repository belongs to another cluster. */
+/**
+ * Returns ports whose store refuses every change while the repository belongs to another cluster.
+ */
 export function ownedBy(
   source: BackupSource,
   store: BackupStore,

@@ -111,7 +111,9 @@ export async function verify(location: string, options: StoreOptions): Promise<v
   if (failures > 0) throw new Error(`${store.location} has ${counted(failures, 'problem')}`)
 }
 
-/** Returns a sentence for each cluster family whose newest state a restore would refuse to choose. */
+/**
+ * Returns a sentence for each cluster family whose newest state a restore would refuse to choose.
+ */
 function disagreementsIn(catalog: Catalog): string[] {
   const clusterByFamily = new Map(catalog.lineages.map((one) => [one.family, one.root.clusterId]))
   return [...clusterByFamily.values()].flatMap((family) => {

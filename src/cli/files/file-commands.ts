@@ -1,4 +1,6 @@
-/** `export`, `diff` and `apply`: a folder of keys, and the file or the folder that it should equal. */
+/**
+ * `export`, `diff` and `apply`: a folder of keys, and the file or the folder that it should equal.
+ */
 
 import { counted, keysText } from '../../base/amounts.ts'
 import type { Key } from '../../base/key.ts'

@@ -35,7 +35,9 @@ export class FolderValidator {
     this.warnings = warnings
   }
 
-  /** Takes entries in key order, by their names below the folder. Returns a sentence for each error. */
+  /**
+   * Takes entries in key order, by their names below the folder. Returns a sentence for each error.
+   */
   problemsOf(entries: readonly FileEntry[], timeLimitMs = TIME_LIMIT_MS): string[] {
     const check = (): readonly ErrorObject[] => this.#errorsOf(entries)
     try {

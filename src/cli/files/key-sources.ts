@@ -1,4 +1,6 @@
-/** Reads the keys that `export`, `diff` and `apply` start from: a file, or folders of the cluster. */
+/**
+ * Reads the keys that `export`, `diff` and `apply` start from: a file, or folders of the cluster.
+ */
 
 import { existsSync } from 'node:fs'
 import { keysText } from '../../base/amounts.ts'
@@ -28,7 +30,10 @@ export function folderOf(prefix: string): string {
   return prefix === '' || prefix.endsWith('/') ? prefix : `${prefix}/`
 }
 
-/** Reads folders at one revision, by the names below them. A later folder's key replaces an earlier one. */
+/**
+ * Reads folders at one revision, by the names below them. A later folder's key replaces an earlier
+ * one.
+ */
 export async function readFolders(
   client: EtcdClient,
   folders: readonly string[],

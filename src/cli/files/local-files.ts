@@ -130,7 +130,9 @@ function readDirectory(path: string): FileKeys {
   return keys
 }
 
-/** Kubernetes mounts a ConfigMap as links through `..data` into a directory named `..` and a time. */
+/**
+ * Kubernetes mounts a ConfigMap as links through `..data` into a directory named `..` and a time.
+ */
 function isHidden(path: string, isConfigMap: boolean): boolean {
   const inside = isConfigMap ? path.replace(/^\.\.(?:data|\d[\d_.]*)\//, '') : path
   return inside.split('/').some((name) => name.startsWith('.'))

@@ -1,11 +1,14 @@
-/** Reads the file of a JSON Schema, which may have comments and trailing commas like a settings file. */
+/**
+ * Reads the file of a JSON Schema, which may have comments and trailing commas like a settings
+ * file.
+ */
 
 import { createScanner } from 'jsonc-parser'
 import { textOfFile } from '../../transfer/file-text.ts'
 
 /**
- * Returns strict JSON, because members of earlier releases ignore any other schema. Comments and trailing
- * commas become blanks, so that the position of a syntax error stays right.
+ * Returns strict JSON, because members of earlier releases ignore any other schema. Comments and
+ * trailing commas become blanks, so that the position of a syntax error stays right.
  */
 export function schemaOfFile(file: Uint8Array): string {
   const text = textOfFile(file, false)

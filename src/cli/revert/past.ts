@@ -82,8 +82,8 @@ async function pastInBackup(
 
 /**
  * Throws if a backup that ends before `timeMs` lacks writes which its own cluster had by then. The
- * revert would put older values over them. If the cluster cannot tell, only a backup that is further
- * behind than usual counts.
+ * revert would put older values over them. If the cluster cannot tell, only a backup that is
+ * further behind than usual counts.
  */
 async function checkCaughtUp(
   client: EtcdClient,

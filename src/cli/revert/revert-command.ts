@@ -1,4 +1,6 @@
-/** `quorate revert`: shows the difference to an earlier state, asks, and writes that state again. */
+/**
+ * `quorate revert`: shows the difference to an earlier state, asks, and writes that state again.
+ */
 
 import { keysText } from '../../base/amounts.ts'
 import { QUOTA_PREFIX } from '../../base/quota-keys.ts'

@@ -1,4 +1,7 @@
-/** The preview of `revert`, `diff` and `apply`: one row for each key, and a diff if that is too little. */
+/**
+ * The preview of `revert`, `diff` and `apply`: one row for each key, and a diff if that is too
+ * little.
+ */
 
 import { singleQuoted } from '../../base/shell-word.ts'
 import { grouped, keysText } from '../../base/amounts.ts'

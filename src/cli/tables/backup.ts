@@ -1,4 +1,6 @@
-/** The command that makes, lists, verifies and drops backups, and the one that creates their key. */
+/**
+ * The command that makes, lists, verifies and drops backups, and the one that creates their key.
+ */
 
 import type { CommandSpec, FlagSpec } from '../command-spec.ts'
 import { parsePeriod, parseWholeNumber } from '../value-parsers.ts'

@@ -1,4 +1,6 @@
-/** The facts about a cluster that the rules judge. They are plain data, however they were gathered. */
+/**
+ * The facts about a cluster that the rules judge. They are plain data, however they were gathered.
+ */
 
 import type { ByteString } from '../../base/byte-string.ts'
 
@@ -120,7 +122,9 @@ export interface MetricFacts {
   readonly hasBackupKey?: boolean
   /** The public key with which it would write, or "none". Releases up to 0.8.0 do not report it. */
   readonly backupKey?: string | undefined
-  /** Former keys that a member lacks, each with the last state that needs it. Only the leader knows. */
+  /**
+   * Former keys that a member lacks, each with the last state that needs it. Only the leader knows.
+   */
   readonly missingKeys?: readonly { readonly key: string; readonly untilMs: number }[]
 }
 
@@ -128,7 +132,9 @@ export interface MetricFacts {
 export interface HostFacts {
   readonly throttledShare: number
   readonly stalledShare: number
-  /** The syncs of the last RECENT_MINUTES, except those that a lack of CPU time may have delayed. */
+  /**
+   * The syncs of the last RECENT_MINUTES, except those that a lack of CPU time may have delayed.
+   */
   readonly syncs: SyncCounts
   /** Client connections that were refused at the limit in the last RECENT_MINUTES. */
   readonly refusedConnections: number

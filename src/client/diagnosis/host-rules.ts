@@ -1,4 +1,7 @@
-/** The rules about what a member sees of its machine. etcd and releases up to 0.10.0 report none of it. */
+/**
+ * The rules about what a member sees of its machine. etcd and releases up to 0.10.0 report none of
+ * it.
+ */
 
 import { counted, grouped, sizeText } from '../../base/amounts.ts'
 import type { ClusterFacts, HostFacts, ServerFacts } from './facts.ts'

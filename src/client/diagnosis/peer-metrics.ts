@@ -1,6 +1,6 @@
 /**
- * Reads from a member's /metrics whether it has a leader, and which members it cannot reach. That page
- * needs no login, which itself needs a leader. The console's page uses this file too.
+ * Reads from a member's /metrics whether it has a leader, and which members it cannot reach. That
+ * page needs no login, which itself needs a leader. The console's page uses this file too.
  */
 
 import type { FollowerFacts } from './facts.ts'

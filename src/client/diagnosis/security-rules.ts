@@ -58,7 +58,9 @@ function byCertificate(sightings: readonly Sighting[]) {
   return found
 }
 
-/** A server that refuses us shows no metrics, and then our own file is the best guess at its file. */
+/**
+ * A server that refuses us shows no metrics, and then our own file is the best guess at its file.
+ */
 function namesakes({ servers, sharedCaNames = [] }: ClusterFacts): Verdict[] {
   const affected = servers.filter(({ metrics }) => metrics.ok && metrics.value.sharedCaNameCount)
   if (affected.length > 0) {

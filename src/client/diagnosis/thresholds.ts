@@ -19,7 +19,9 @@ export const MAX_SLOW_SHARE = 0.01
 /** The longest acceptable round trip between members, in heartbeat intervals. */
 export const ROUND_TRIP_HEARTBEATS = 1.5
 
-/** A member that has not been level for this long counts as behind, however few entries it lacks. */
+/**
+ * A member that has not been level for this long counts as behind, however few entries it lacks.
+ */
 export const BEHIND_MS = 10_000
 /** etcd's members start to refuse writes when they are 5,000 entries behind their own log. */
 export const MAX_LAG_ENTRIES = 1000
@@ -34,5 +36,7 @@ export const MAX_BACKUP_LAG_SECONDS = 60
 export const MAX_STANDBY_LAG_SECONDS = 60
 
 export const CERTIFICATE_NOTICE_DAYS = 30
-/** Tools renew short-lived certificates with a third of their life left, so warn only after that. */
+/**
+ * Tools renew short-lived certificates with a third of their life left, so warn only after that.
+ */
 export const CERTIFICATE_NOTICE_SHARE = 0.2

@@ -1,4 +1,6 @@
-/** The library's watches. A slow consumer stops a stream through flow control, so nothing piles up. */
+/**
+ * The library's watches. A slow consumer stops a stream through flow control, so nothing piles up.
+ */
 
 import { reasonOf } from '../../base/reason.ts'
 import type { WatchResponse } from '../../codec/generated/etcdserverpb.ts'

@@ -161,7 +161,10 @@ async function untilWon<Result>(
   throw new ClientError('ERR_CONFLICT', message)
 }
 
-/** With a lock, the transaction is nested in one that tests the lock, so neither branch runs without it. */
+/**
+ * With a lock, the transaction is nested in one that tests the lock, so neither branch runs without
+ * it.
+ */
 async function commit(
   requests: Requests,
   txn: pb.TxnRequestInput,

@@ -1,6 +1,6 @@
 /**
- * Converts between keys and text without loss. A byte that is not part of valid UTF-8 becomes a lone
- * surrogate, U+DC80 to U+DCFF, which no valid text contains. Python names files the same way.
+ * Converts between keys and text without loss. A byte that is not part of valid UTF-8 becomes a
+ * lone surrogate, U+DC80 to U+DCFF, which no valid text contains. Python names files the same way.
  */
 
 import { isUtf8 } from 'node:buffer'

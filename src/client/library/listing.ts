@@ -77,7 +77,9 @@ export async function ls(
   }
 }
 
-/** etcd's own API reads these two ends as "no end" or "one key". Here they are keys like any other. */
+/**
+ * etcd's own API reads these two ends as "no end" or "one key". Here they are keys like any other.
+ */
 function warnOfOpenEnd({ to }: ListOptions<AnyKey>): void {
   if (to === undefined || keyOf(to) > ZERO_KEY) return
   const end = JSON.stringify(keyOf(to))

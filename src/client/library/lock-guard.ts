@@ -7,7 +7,9 @@ import { wholeNumber } from './messages.ts'
 import type { Namespace } from './namespace.ts'
 import type { AbortOptions, HeldLock, WriteOptions } from './types.ts'
 
-/** Maps a lock's `keyBytes` to its key in the cluster, so that it can guard writes in any namespace. */
+/**
+ * Maps a lock's `keyBytes` to its key in the cluster, so that it can guard writes in any namespace.
+ */
 export const wholeKeys = new WeakMap<Uint8Array, Key>()
 
 export interface WriteGuard extends AbortOptions {

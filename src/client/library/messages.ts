@@ -83,7 +83,9 @@ export function readsOf(
   )
 }
 
-/** A misspelt `compare` would make a write unconditional, and an ignored `ttl` would make it last. */
+/**
+ * A misspelt `compare` would make a write unconditional, and an ignored `ttl` would make it last.
+ */
 function checkFields(subject: string, given: object, names: readonly string[]): void {
   if (typeof given !== 'object' || given === null)
     throw new TypeError(`${subject} must be an object`)

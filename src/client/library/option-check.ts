@@ -25,8 +25,8 @@ export function warnIn(place: string): Objection {
 }
 
 /**
- * Warns if the argument after a call's last parameter looks like options. The index or the array that
- * `map` passes to a callback does not.
+ * Warns if the argument after a call's last parameter looks like options. The index or the array
+ * that `map` passes to a callback does not.
  */
 export function warnOfExtra(call: string, extra: unknown): void {
   if (Object.prototype.toString.call(extra) !== '[object Object]') return

@@ -1,4 +1,6 @@
-/** Offers etcd's services as the generated codecs describe them, with the library's keys and errors. */
+/**
+ * Offers etcd's services as the generated codecs describe them, with the library's keys and errors.
+ */
 
 import { isUint8Array } from 'node:util/types'
 import type { Key } from '../../base/key.ts'
@@ -69,7 +71,9 @@ function bind(requests: Requests, method: RawMethod): unknown {
     requests.anyMember(unary, request ?? {}, REPEATABLE.has(path), signalOf(options))
 }
 
-/** The encoders trust their input, so this decodes the message again to see that nothing was lost. */
+/**
+ * The encoders trust their input, so this decodes the message again to see that nothing was lost.
+ */
 function encoded({ path, client, codec }: RawMethod, given: object, names: Namespace): Uint8Array {
   try {
     const request = mapLeaves(given, (name, value) => {

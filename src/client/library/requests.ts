@@ -30,7 +30,9 @@ export class Requests {
     return this.#call(KVService.range, { ...request, serializable }, true, signal, leader)
   }
 
-  /** Prefers a member with a leader, but settles for one without. A serializable read takes either. */
+  /**
+   * Prefers a member with a leader, but settles for one without. A serializable read takes either.
+   */
   anyMember<In extends object, Out>(
     method: ClientMethod<In, Out>,
     request: In,

@@ -12,7 +12,9 @@ export interface AbortOptions {
 export interface ConnectOptions<Key = string> extends SharedOptions<Key>, AbortOptions {}
 
 export interface NamedKey {
-  /** Any call takes it back, even for a binary key: a byte that is not UTF-8 is a lone surrogate. */
+  /**
+   * Any call takes it back, even for a binary key: a byte that is not UTF-8 is a lone surrogate.
+   */
   readonly key: string
   readonly keyBytes: Uint8Array
 }
@@ -86,7 +88,10 @@ export interface DeleteOptions<Key = string> extends WriteOptions<Key> {
   readonly prefix?: boolean | undefined
 }
 
-/** Compares one field of a key. An absent key has 0 for each number, and fails any test of its value. */
+/**
+ * Compares one field of a key. An absent key has 0 for each number, and fails any test of its
+ * value.
+ */
 export type TxnCondition<Key = string> = {
   readonly key: Key
   /** Defaults to `=`. The stored field is on the left. */
@@ -134,7 +139,10 @@ export type TransactionWork<Result, Key = string> = (
 
 export interface ChangeOptions extends AbortOptions {
   readonly prefix?: boolean | undefined
-  /** You have seen all changes up to this revision. Defaults to the current one when the loop starts. */
+  /**
+   * You have seen all changes up to this revision. Defaults to the current one when the loop
+   * starts.
+   */
   readonly after?: number | undefined
   /** Adds `previous` to each change of a key that existed, unless a compaction has removed it. */
   readonly previous?: boolean | undefined
@@ -207,7 +215,9 @@ export interface ClientNamespace<Key = string> {
     key: Key,
     options?: DeleteOptions<Key>,
   ): Promise<{ readonly revision: number; readonly deleted: number }>
-  /** Deletes every key of the namespace, including those of locks. It refuses to run without one. */
+  /**
+   * Deletes every key of the namespace, including those of locks. It refuses to run without one.
+   */
   deleteAll(
     options?: WriteOptions<Key>,
   ): Promise<{ readonly revision: number; readonly deleted: number }>
@@ -256,8 +266,9 @@ export interface Client<Key = string> extends ClientNamespace<Key> {
  *
  *     get<Use extends KeyUse = KeyUse<AnyKey>>(key: KeyIn<Use>)
  *
- * A call gets the default of `Use`. `Parameters<typeof get>` and `const wrapper: typeof get` get its
- * constraint; overloads would serve only the first. The index acts as `NoInfer` before TypeScript 5.4.
+ * A call gets the default of `Use`. `Parameters<typeof get>` and `const wrapper: typeof get` get
+ * its constraint; overloads would serve only the first. The index acts as `NoInfer` before
+ * TypeScript 5.4.
  */
 export type KeyIn<Use extends KeyUse> = Parameters<[Use][Use extends unknown ? 0 : never]>[0]
 

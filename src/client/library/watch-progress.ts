@@ -12,7 +12,9 @@ import {
 } from '../watch.ts'
 
 export const PROGRESS_MS = 5000
-/** etcd's gRPC proxy reveals itself by assigning 0. In 3.4.16, asking it for progress crashes it. */
+/**
+ * etcd's gRPC proxy reveals itself by assigning 0. In 3.4.16, asking it for progress crashes it.
+ */
 const CHOSEN_WATCH_ID = 1n
 /** The id in the response to a request for progress. */
 const ALL_WATCHES = -1n

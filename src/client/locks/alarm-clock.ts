@@ -3,7 +3,9 @@
 import type { Clock } from '../../base/ports.ts'
 
 export interface AlarmClock extends Clock {
-  /** Calls `ring` once `nowMs()` has reached `timeMs`. Returns a function that cancels the alarm. */
+  /**
+   * Calls `ring` once `nowMs()` has reached `timeMs`. Returns a function that cancels the alarm.
+   */
   at(timeMs: number, ring: () => void): () => void
 }
 

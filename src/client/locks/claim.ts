@@ -70,12 +70,16 @@ export class Claim {
     this.#name = name
   }
 
-  /** The revision that created the key. Keys own the queue in that order, so each owner's is higher. */
+  /**
+   * The revision that created the key. Keys own the queue in that order, so each owner's is higher.
+   */
   get token(): number {
     return this.#token
   }
 
-  /** Whether the cluster has reported the key as deleted. After any other loss, it may still exist. */
+  /**
+   * Whether the cluster has reported the key as deleted. After any other loss, it may still exist.
+   */
   get isDeleted(): boolean {
     return this.lease.signal.aborted && reasonOf(this.lease.signal.reason) === KEY_GONE
   }

@@ -47,7 +47,8 @@ export class KeyDeletions {
     const deleted = new Promise<void>((resolve, reject) => {
       stream.waits.set(watchId, { resolve, reject })
     })
-    // Unlike a resumed watch, it starts at the next revision: etcd serves the past only every 100 ms.
+    // Unlike a resumed watch, it starts at the next revision: etcd serves the past only every 100
+    // ms.
     const watch = { key, watchId, startRevision: revision + 1, filters: ONLY_DELETIONS }
     send(stream, { case: 'createRequest', value: watch })
     try {

@@ -9,9 +9,9 @@ import { ConfigFollower } from './config-follower.ts'
 import type { ConfigOptions, WatchedConfig } from './config-types.ts'
 
 /**
- * Resolves with the first good value: the cluster's, or else that of the cache file. It then follows
- * the folder until it is closed, through any outage. Several folders are merged at one revision,
- * and a later one overrides the earlier ones.
+ * Resolves with the first good value: the cluster's, or else that of the cache file. It then
+ * follows the folder until it is closed, through any outage. Several folders are merged at one
+ * revision, and a later one overrides the earlier ones.
  */
 export async function watchConfig<
   Value = Record<string, unknown>,

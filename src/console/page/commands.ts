@@ -28,7 +28,9 @@ export function useCommands(list: () => readonly Command[]): void {
   }, [])
 }
 
-/** Returns the commands of the most recently mounted components first: the page's, then the menu's. */
+/**
+ * Returns the commands of the most recently mounted components first: the page's, then the menu's.
+ */
 export function currentCommands(): Command[] {
   return [...sources].toReversed().flatMap((source) => source())
 }

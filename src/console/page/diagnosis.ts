@@ -1,4 +1,6 @@
-/** The verdict of `quorate doctor`'s checks. The bar polls it, and Overview shows the same response. */
+/**
+ * The verdict of `quorate doctor`'s checks. The bar polls it, and Overview shows the same response.
+ */
 
 import { signal, useSignalEffect } from '@preact/signals'
 import type { DiagnosisResponse } from '../api-types.ts'

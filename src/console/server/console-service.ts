@@ -2,8 +2,8 @@
  * The console's own API. Its methods run behind the same interceptors as etcd's, but only the
  * console can call them (see console.ts); gRPC clients cannot.
  *
- * All but `revert` and `check` read this member's local state, and add what other members report in time, so
- * they work without a leader.
+ * All but `revert` and `check` read this member's local state, and add what other members report in
+ * time, so they work without a leader.
  */
 
 import { EMPTY_KEY, type Key } from '../../base/key.ts'

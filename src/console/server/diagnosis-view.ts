@@ -1,6 +1,6 @@
 /**
- * Runs the checks of `quorate doctor` on the members' reports. Every open console polls this for its
- * bar, so all of them share one round of reports.
+ * Runs the checks of `quorate doctor` on the members' reports. Every open console polls this for
+ * its bar, so all of them share one round of reports.
  */
 
 import { diagnose } from '../../client/diagnosis/diagnose.ts'

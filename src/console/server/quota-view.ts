@@ -1,4 +1,7 @@
-/** Lists the quotas in force. Like `du`, it reveals a folder only to a caller who may read all of it. */
+/**
+ * Lists the quotas in force. Like `du`, it reveals a folder only to a caller who may read all of
+ * it.
+ */
 
 import { prefixRange } from '../../base/key-range.ts'
 import { usedShare } from '../../base/quota-keys.ts'

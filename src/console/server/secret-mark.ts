@@ -1,4 +1,6 @@
-/** Marks an excerpt that shows a secret. The page cannot tell, because the cut may hide its name. */
+/**
+ * Marks an excerpt that shows a secret. The page cannot tell, because the cut may hide its name.
+ */
 
 import { keyFromBytes } from '../../base/key.ts'
 import { secretSpans } from '../../transfer/secret-shapes.ts'

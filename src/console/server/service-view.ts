@@ -1,4 +1,6 @@
-/** Lists the service instances that DNS serves, and the failing, disabled and recently removed ones. */
+/**
+ * Lists the service instances that DNS serves, and the failing, disabled and recently removed ones.
+ */
 
 import type { ServiceState, ServicesResponse } from '../api-types.ts'
 import { endOfPrefix, prefixRange, rangeEnd, rangeStart } from '../../base/key-range.ts'
@@ -42,7 +44,7 @@ export interface ServiceViewPorts {
   readonly store: Store
   readonly times: RevisionTimes
   readonly leases: Pick<LeaseTable, 'get'>
-  /** The data centres whose services the caller may read. */
+  /** The data centers whose services the caller may read. */
   readonly datacenters: readonly Datacenter[]
   /** Whether the caller may read check results. */
   readonly showsChecks: boolean

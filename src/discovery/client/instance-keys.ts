@@ -67,7 +67,10 @@ export class InstanceKeys {
     this.#checkKey = checkKey
   }
 
-  /** A refused check result, as for a missing permission or a full quota, does not hold up the entry. */
+  /**
+   * A refused check result, as for a missing permission or a full quota, does not hold up the
+   * entry.
+   */
   async reconcile(wanted: WantedValues): Promise<Reconciliation> {
     try {
       return await this.#attempt(wanted)

@@ -1,7 +1,7 @@
 /** Finds the local address that reaches the cluster, which others on that network can use too. */
 
 import type { DialOptions } from '../../client/dial-options.ts'
-import { Dialler } from '../../client/dial.ts'
+import { Dialer } from '../../client/dial.ts'
 
 /** Loopback addresses, and those with a zone, such as fe80::1%eth0. */
 const OF_THIS_MACHINE = /^127\.|^::1$|%/
@@ -15,7 +15,7 @@ export async function localAddress(
   warn: (problem: string) => void,
 ): Promise<string> {
   const socket = new AbortController()
-  const { session } = await new Dialler(options).dial(socket.signal)
+  const { session } = await new Dialer(options).dial(socket.signal)
   const address = (session.socket.localAddress ?? '127.0.0.1').replace(/^::ffff:/, '')
   session.destroy()
   socket.abort()

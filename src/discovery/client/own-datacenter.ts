@@ -1,4 +1,4 @@
-/** Asks the servers whether a name is that of their own data centre; only they know it. */
+/** Asks the servers whether a name is that of their own data center; only they know it. */
 
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'

@@ -195,7 +195,9 @@ export class Registration {
     return lease
   }
 
-  /** An abandoned lease is never used again, so a late revocation removes nothing that is wanted. */
+  /**
+   * An abandoned lease is never used again, so a late revocation removes nothing that is wanted.
+   */
   async #revoke(): Promise<void> {
     if (this.#lease === undefined) return
     await this.#client.lease.leaseRevoke({ id: this.#lease.id }).catch((error: unknown) => {

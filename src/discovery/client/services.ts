@@ -64,7 +64,7 @@ export interface ServiceRegistration<Key = string> extends ServiceConnection<Key
 /** `tags` and `meta` select the instances that have all of them. */
 interface ServiceQuery<Key> extends ServiceConnection<Key>, Tagged {
   readonly name: string
-  /** Another data centre, or `all`: nearest first. */
+  /** Another data center, or `all`: nearest first. */
   readonly datacenter?: string | undefined
 }
 
@@ -89,7 +89,9 @@ export interface RegisteredService {
 }
 
 const CHECK_INTERVAL_MS = 10_000
-/** The shortest default timeout of a check, so that a busy machine does not fail a healthy program. */
+/**
+ * The shortest default timeout of a check, so that a busy machine does not fail a healthy program.
+ */
 const CHECK_TIMEOUT_MIN_MS = 1000
 /** A function gets longer, because it may open connections or query several backends. */
 const FUNCTION_TIMEOUT_MIN_MS = 10_000
@@ -267,7 +269,7 @@ async function* instanceLists(
   }
 }
 
-/** Each list is the state of one revision, even if that has changed several data centres. */
+/** Each list is the state of one revision, even if that has changed several data centers. */
 async function* statesOf(
   cache: ServiceCache,
   onWatching: () => void,

@@ -24,7 +24,10 @@ import type { MemberCalls } from '../../recovery/ports.ts'
 import { readIfPresent } from '../../storage/paths.ts'
 import { governProcess } from '../../memory/sampler.ts'
 
-/** Limits the files of a repository that hold no revisions. A member's note has under a kilobyte for each member. */
+/**
+ * Limits the files of a repository that hold no revisions. A member's note has under a kilobyte for
+ * each member.
+ */
 const NOTE_BYTES_MAX = 1024 * 1024
 /** This thread's heap is small and quick to collect, so it needs less garbage than the main one. */
 const GARBAGE_BYTES = 6 * 1024 * 1024
@@ -81,7 +84,9 @@ async function serve(data: ThreadData): Promise<void> {
   answerCalls(data.backupPort, backup)
 }
 
-/** The check and the backup share the folder, and two writes of one name would share a partial file. */
+/**
+ * The check and the backup share the folder, and two writes of one name would share a partial file.
+ */
 class QueuedFolder extends FolderStore {
   readonly #queue = new SerialQueue()
   override list = (prefix?: string) => this.#queue.run(() => super.list(prefix))

@@ -8,7 +8,9 @@ import { awaitJobs, Supervisor, type SupervisedJob } from '../../server/supervis
 import type { Addresses } from '../listeners/addresses.ts'
 import type { Surroundings } from '../surroundings.ts'
 
-/** Starts the jobs that the settings ask for, and shows them in the metrics and to other members. */
+/**
+ * Starts the jobs that the settings ask for, and shows them in the metrics and to other members.
+ */
 export async function startJobs(
   server: MemberServer,
   { config, asked }: Addresses,

@@ -1,6 +1,6 @@
 /**
- * Binds all of a server's addresses before anything is written. A start that fails on a port in use then
- * leaves no member behind whose recorded address is wrong forever.
+ * Binds all of a server's addresses before anything is written. A start that fails on a port in use
+ * then leaves no member behind whose recorded address is wrong forever.
  *
  *   take ─► data directory, bootstrap ─► hand each socket to its listener
  */
@@ -54,7 +54,9 @@ export class Addresses {
     this.#servers = servers
   }
 
-  /** Connections that arrive before the handover are closed, unless `early` has a handler for them. */
+  /**
+   * Connections that arrive before the handover are closed, unless `early` has a handler for them.
+   */
   static async take(config: Config, early: EarlyHandlers = {}): Promise<TakenAddresses> {
     const servers = new Map<string, Server>()
     let bound = config
@@ -162,7 +164,10 @@ function listenOnce(server: Server, url: ServerUrl): Promise<string | undefined>
   })
 }
 
-/** DNS also needs the port for UDP, which it binds later. Returns the system's error code on failure. */
+/**
+ * DNS also needs the port for UDP, which it binds later. Returns the system's error code on
+ * failure.
+ */
 async function tryUdp({ address, family, port }: AddressInfo): Promise<string | undefined> {
   const { createSocket } = await import('node:dgram')
   const socket = createSocket(family === 'IPv6' ? 'udp6' : 'udp4')

@@ -1,4 +1,7 @@
-/** Loads the code for traces and for profiles, each only if its flag is set. Both last until the process exits. */
+/**
+ * Loads the code for traces and for profiles, each only if its flag is set. Both last until the
+ * process exits.
+ */
 
 import type { Logger } from '../../base/ports.ts'
 import type { Config } from '../../config/config.ts'

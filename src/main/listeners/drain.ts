@@ -1,6 +1,6 @@
 /**
- * Decides how long a stopping server waits for its clients: while a call runs or bytes move. An open
- * connection alone proves nothing, because a frozen client never closes it.
+ * Decides how long a stopping server waits for its clients: while a call runs or bytes move. An
+ * open connection alone proves nothing, because a frozen client never closes it.
  */
 
 /** etcd's request timeout with default settings. Docker and our units kill a server after 10 s. */

@@ -14,7 +14,9 @@ import { isProbe, type StartupProbes } from './startup-probes.ts'
 const HOLD_MS = 5000
 /** TLS hides whether an HTTP request is a probe, and Kubernetes gives a probe one second. */
 const HTTPS_HOLD_MS = 500
-/** The ALPN lists of gRPC clients, as they appear in a TLS hello. Probes offer HTTP/1.1, or nothing. */
+/**
+ * The ALPN lists of gRPC clients, as they appear in a TLS hello. Probes offer HTTP/1.1, or nothing.
+ */
 const GRPC_OFFERS = ['\0\x03\x02h2', '\0\x0c\x08grpc-exp\x02h2']
 
 interface HeldClient {

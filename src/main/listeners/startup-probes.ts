@@ -1,6 +1,6 @@
 /**
- * Answers probes while there is no member yet. Loading a large store or waiting for the other members
- * can take minutes, and Kubernetes kills a process that does not answer /livez.
+ * Answers probes while there is no member yet. Loading a large store or waiting for the other
+ * members can take minutes, and Kubernetes kills a process that does not answer /livez.
  */
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'

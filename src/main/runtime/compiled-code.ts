@@ -29,8 +29,8 @@ import { Script } from 'node:vm'
 /** By this time startup has finished, and the functions it called are compiled. */
 const SAVE_AFTER_MS = 2000
 /**
- * A server that has run this long has also compiled the code that serves clients. It saves that when it
- * exits, because a save blocks the thread for a tenth of a second.
+ * A server that has run this long has also compiled the code that serves clients. It saves that
+ * when it exits, because a save blocks the thread for a tenth of a second.
  */
 const SERVED_MS = 20_000
 const DIGEST_BYTES = 20

@@ -1,4 +1,6 @@
-/** Finds threads of this process that hang in a system call. It finds none without Linux's /proc. */
+/**
+ * Finds threads of this process that hang in a system call. It finds none without Linux's /proc.
+ */
 
 import { readdirSync, readFileSync } from 'node:fs'
 

@@ -12,7 +12,9 @@ const REASONS = {
   machine: "the machine's memory",
 }
 
-/** A machine's memory is shared, so the advice only doubles the limit there, to at least this much. */
+/**
+ * A machine's memory is shared, so the advice only doubles the limit there, to at least this much.
+ */
 const ADVISED_BYTES_MIN = 2 ** 30
 
 export function keyHeap(

@@ -12,10 +12,16 @@ type Budget = Pick<MemoryBudget, 'totalBytes' | 'keyBytes'>
 const MIB = 1024 * 1024
 const HEAP_FLAG = /--max[-_](old[-_]space|heap)[-_]size/
 const YOUNG_FLAG = /--max[-_](semi[-_]space|heap)[-_]size/
-/** Each half of the young generation gets 1 MiB for this much memory beyond the program's, as in the launcher. */
+/**
+ * Each half of the young generation gets 1 MiB for this much memory beyond the program's, as in the
+ * launcher.
+ */
 const BYTES_FOR_SEMI_MIB = 64 * MIB
 
-/** Returns the variables that the process lacks. The user's own stay, but the launcher's `presets` may change. */
+/**
+ * Returns the variables that the process lacks. The user's own stay, but the launcher's `presets`
+ * may change.
+ */
 export function missingSettings(
   env: Environment,
   presets: Environment,

@@ -18,7 +18,10 @@ import type { Environment } from '../../config/given-settings.ts'
 
 type Execve = (file: string, words: readonly string[], env: Environment) => never
 
-/** Prevents a loop, because the system may drop the other variables, as for a binary with capabilities. */
+/**
+ * Prevents a loop, because the system may drop the other variables, as for a binary with
+ * capabilities.
+ */
 const MARK = '_QUORATE_RELAUNCHED'
 const OWN_FILE = /^(anon_inode:|\/dev\/(null|u?random)$)/
 const O_CLOEXEC = 0o2000000

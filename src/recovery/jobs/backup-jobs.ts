@@ -37,7 +37,9 @@ export type StartBackup = (member: MemberCalls) => RunningBackup
 export interface RunningBackup {
   /** The calls reject once it has crashed or has been killed. */
   readonly calls: Remote<MemberBackup>
-  /** Resolves when its thread is gone. After a kill, a hung file system may delay that indefinitely. */
+  /**
+   * Resolves when its thread is gone. After a kill, a hung file system may delay that indefinitely.
+   */
   readonly ended: Promise<void>
   kill(): void
 }
@@ -277,7 +279,9 @@ class BackupJobs {
     return this.#leader?.problem ?? (isLate ? 'it is more than a minute behind' : undefined)
   }
 
-  /** A repository that the leader cannot use counts against a restore, whatever the last answer was. */
+  /**
+   * A repository that the leader cannot use counts against a restore, whatever the last answer was.
+   */
   #restorability(): Restorability {
     if (!this.#isWriter()) return Restorability.UNKNOWN
     const { kind } = this.#leader?.verdict ?? CHECKING

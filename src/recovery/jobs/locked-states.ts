@@ -1,4 +1,6 @@
-/** Finds the retained states whose key a member no longer has. `keyProblem` covers the newest state. */
+/**
+ * Finds the retained states whose key a member no longer has. `keyProblem` covers the newest state.
+ */
 
 import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import { familyOf } from '../../backup/chain/catalog.ts'

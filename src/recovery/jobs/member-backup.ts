@@ -1,4 +1,7 @@
-/** All of a member's work on its repository. A server runs it in a thread, and the drills run it directly. */
+/**
+ * All of a member's work on its repository. A server runs it in a thread, and the drills run it
+ * directly.
+ */
 
 import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import { KeyProblem } from '../../backup/encryption/cipher.ts'
@@ -61,8 +64,8 @@ export class MemberBackup {
 }
 
 /**
- * Ownership and the fence go by names and notes, and must work without the key. The keeper reads the
- * last log file only for the version of its users, which it can do without.
+ * Ownership and the fence go by names and notes, and must work without the key. The keeper reads
+ * the last log file only for the version of its users, which it can do without.
  */
 function withoutKeyProblems(store: BackupStore): BackupStore {
   const read = (name: string): Promise<Buffer> =>

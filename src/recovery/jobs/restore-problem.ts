@@ -1,6 +1,6 @@
 /**
- * Answers "would a restore work now?" for a running cluster. It is pure, and makes the choice that the
- * members would make after the loss of all their data.
+ * Answers "would a restore work now?" for a running cluster. It is pure, and makes the choice that
+ * the members would make after the loss of all their data.
  */
 
 import { headOf } from '../../backup/chain/catalog.ts'
@@ -90,7 +90,9 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
   return settingsProblem(outlook)
 }
 
-/** Any member that shares the repository may be the one that restores. See `StoreKeys` for the keys. */
+/**
+ * Any member that shares the repository may be the one that restores. See `StoreKeys` for the keys.
+ */
 export function keyProblem(
   { facts, survey }: Outlook,
   needed: readonly string[],
@@ -106,7 +108,9 @@ export function keyProblem(
   return undefined
 }
 
-/** The leader's own survey is more recent than the report of a member that shares its repository. */
+/**
+ * The leader's own survey is more recent than the report of a member that shares its repository.
+ */
 function offerOfMember(name: string, { facts, survey, reports }: Outlook): Offer | undefined {
   const report = reports.get(name)
   const hasNote = survey.notes.some(

@@ -26,7 +26,9 @@ export function leaveNote(
   return writeNote(store, { ...note, fullSignature })
 }
 
-/** Returns the last note under this member's name, in its cluster or in one that it has replaced. */
+/**
+ * Returns the last note under this member's name, in its cluster or in one that it has replaced.
+ */
 export function formerNote(
   notes: readonly MemberNote[],
   { clusterId, name, signature }: OwnFacts,

@@ -1,7 +1,7 @@
 /**
  * Every member's regular check of its repository. The leader goes first:
  *
- *     leader     standing ─► watch, if it holds no number ─► next number ─► note ─► its backup starts
+ *     leader     standing ─► watch, if it holds no number ─► next number ─► note ─► start backup
  *     follower   standing ─► the leader has reported its repository ─► note
  */
 
@@ -101,8 +101,9 @@ export class RepositoryKeeper {
   }
 
   /**
-   * Rejects unless the repository is still this cluster's, and has that file. It runs before each change,
-   * and notes a new role first: a promoted cluster's writes must never pass for a standby's copies.
+   * Rejects unless the repository is still this cluster's, and has that file. It runs before each
+   * change, and notes a new role first: a promoted cluster's writes must never pass for a standby's
+   * copies.
    */
   async admit(repositoryId: string, lastSaved: string | undefined): Promise<void> {
     const { store, member, repository } = this.#parts

@@ -49,7 +49,10 @@ export type RepositoryRefusal =
   | { readonly kind: 'behind'; readonly sign: 'empty' | 'other' | 'older' | 'unshared' }
   /** It belongs to an unrelated cluster. */
   | { readonly kind: 'foreign'; readonly owner: string }
-  /** Another version of this cluster may be running. Only a `successor` is known to have replaced it. */
+  /**
+   * Another version of this cluster may be running. Only a `successor` is known to have replaced
+   * it.
+   */
   | { readonly kind: 'contested'; readonly sign: 'successor' | 'claim' | 'writer' | 'token' }
 
 /** Stands for the id of a repository without an owner. */
@@ -100,8 +103,8 @@ function repositoryAmong(
 }
 
 /**
- * A claim counts only for the cluster that it names. Otherwise a cluster that was founded empty, while
- * the mount was missing, would take over the real backup when the mount returns.
+ * A claim counts only for the cluster that it names. Otherwise a cluster that was founded empty,
+ * while the mount was missing, would take over the real backup when the mount returns.
  */
 function isFreshClaim({ owner, facts }: Evidence): boolean {
   if (owner?.tag !== CLAIM_TAG || owner.owner !== facts.clusterId) return false

@@ -34,7 +34,10 @@ export function signatureIn(note: MemberNote | undefined): Signature | undefined
   return note?.fullSignature ?? note?.signature
 }
 
-/** Operators drop the --initial-* flags once a cluster exists, so an absent flag keeps its noted value. */
+/**
+ * Operators drop the --initial-* flags once a cluster exists, so an absent flag keeps its noted
+ * value.
+ */
 export function completedSignature(own: Signature, noted = own): Signature {
   return {
     token: own.token === DEFAULT_TOKEN ? noted.token : own.token,

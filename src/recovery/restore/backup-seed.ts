@@ -1,4 +1,6 @@
-/** --restore-if-empty: the start of a member that has no data, if no other member has any either. */
+/**
+ * --restore-if-empty: the start of a member that has no data, if no other member has any either.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { isUnwritable, type BackupStore } from '../../backup/stores/backup-store.ts'
@@ -74,7 +76,10 @@ export class BackupSeed implements Seed {
     return `a backup in ${location}, which is empty or not mounted; to found an empty cluster instead, start all members without --initial-cluster-state existing`
   }
 
-  /** A problem with the repository stops only a restore, and never a member that can rejoin its cluster. */
+  /**
+   * A problem with the repository stops only a restore, and never a member that can rejoin its
+   * cluster.
+   */
   look(): void {
     const { config, clock } = this.#parts
     if (this.#isLooking || clock.nowMs() < this.#nextLookMs) return

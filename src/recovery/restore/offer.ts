@@ -1,4 +1,6 @@
-/** The summary of its repository that a member gives to the others, so that one of them can restore. */
+/**
+ * The summary of its repository that a member gives to the others, so that one of them can restore.
+ */
 
 import { highestRevision } from '../../backup/restore/restore-bump.ts'
 import type { Survey } from '../repository/repository-survey.ts'
@@ -53,7 +55,9 @@ export function offerOf(survey: Survey, name: string): Offer {
   return { ...repository, kind: 'backup', clusterId, revision, timeMs, usersOrder }
 }
 
-/** Release 0.4.0 reads the first four words: a rank, a time, a cluster and whether it has a note. */
+/**
+ * Release 0.4.0 reads the first four words: a rank, a time, a cluster and whether it has a note.
+ */
 export function encodeOffer(offer: Offer): string {
   const hasOwnNote = 'hasOwnNote' in offer && offer.hasOwnNote
   const words =

@@ -1,6 +1,6 @@
 /**
- * Chooses among the repositories of all members. Empty members restore by it, and the leader asks it
- * whether they could. It is pure, so every member comes to the same result.
+ * Chooses among the repositories of all members. Empty members restore by it, and the leader asks
+ * it whether they could. It is pure, so every member comes to the same result.
  */
 
 import { membersOf, membersSince, type MemberNote } from '../../backup/ownership/member-notes.ts'
@@ -25,13 +25,17 @@ export type Doubt =
   | { readonly kind: 'foreign'; readonly name: string }
   /** This member's repository has a lower revision, but a later state or newer users. */
   | { readonly kind: 'later' | 'newer-users'; readonly name: string }
-  /** This member's repository has the same revision, and one of the two does not state its users. */
+  /**
+   * This member's repository has the same revision, and one of the two does not state its users.
+   */
   | { readonly kind: 'tie'; readonly name: string }
 
 /** The members' clocks may differ by this much before a later time counts against a revision. */
 const CLOCK_SKEW_MS = 60_000
 
-/** Returns the member that restores, or that says why not. Undefined if all repositories are empty. */
+/**
+ * Returns the member that restores, or that says why not. Undefined if all repositories are empty.
+ */
 export function chooseMember(offers: Offers): string | undefined {
   const withKind = (kind: Offer['kind']): string | undefined =>
     [...offers].find(([, offer]) => offer.kind === kind)?.[0]
@@ -79,7 +83,9 @@ export function doubtAbout(
   return foreign === undefined ? undefined : { kind: 'foreign', name: foreign }
 }
 
-/** Leaves out a predecessor's backup, once any repository has one of the cluster that replaced it. */
+/**
+ * Leaves out a predecessor's backup, once any repository has one of the cluster that replaced it.
+ */
 function currentBackups(offers: Offers): [string, BackupOffer][] {
   const backups = [...offers].flatMap(([name, offer]): [string, BackupOffer][] =>
     offer.kind === 'backup' ? [[name, offer]] : [],
@@ -90,7 +96,10 @@ function currentBackups(offers: Offers): [string, BackupOffer][] {
   )
 }
 
-/** Equal states leave the choice to the order of the names. Members may list one repository moments apart. */
+/**
+ * Equal states leave the choice to the order of the names. Members may list one repository moments
+ * apart.
+ */
 function compareStates(a: BackupOffer, b: BackupOffer): number {
   const areUsersKnown = a.usersOrder !== undefined && b.usersOrder !== undefined
   const users = areUsersKnown ? a.usersOrder - b.usersOrder : 0
@@ -106,14 +115,17 @@ function isAccountedFor(offer: Offer | undefined, chosen: BackupOffer): boolean 
   )
 }
 
-/** A member that has never led has no revisions in its repository, but it has the record of owners. */
+/**
+ * A member that has never led has no revisions in its repository, but it has the record of owners.
+ */
 function showsSuccessor(offer: Offer, { owner, clusterId }: BackupOffer): boolean {
   return 'formerOwners' in offer && offer.formerOwners?.includes(owner ?? clusterId) === true
 }
 
 /**
- * A missing mount need not look empty: the mount point may hold the backup of an earlier cluster, with
- * a note of the same member. The real repository may then have later revisions than the chosen one.
+ * A missing mount need not look empty: the mount point may hold the backup of an earlier cluster,
+ * with a note of the same member. The real repository may then have later revisions than the chosen
+ * one.
  */
 function memberWithForeignRepository(
   { owner, repositoryId }: BackupOffer,

@@ -1,4 +1,7 @@
-/** Words the reasons for which a repository does not restore by itself, each with the command that helps. */
+/**
+ * Words the reasons for which a repository does not restore by itself, each with the command that
+ * helps.
+ */
 
 import { unreachable } from '../../base/assert.ts'
 import { shellWord } from '../../base/shell-word.ts'

@@ -1,4 +1,6 @@
-/** Keeps a member without data from burying a backup under an empty cluster, or under a new standby. */
+/**
+ * Keeps a member without data from burying a backup under an empty cluster, or under a new standby.
+ */
 
 import { latestNote, type MemberNote } from '../../backup/ownership/member-notes.ts'
 import { reasonOf } from '../../base/reason.ts'
@@ -23,7 +25,10 @@ type Founded = Extract<Origin, { type: 'founded' }>
 const QUERY_TIMEOUT_MS = 1000
 const WAIT_WARNING_MS = 5000
 
-/** Returns a sentence unless the repository is empty, or its cluster is the one that this member founds. */
+/**
+ * Returns a sentence unless the repository is empty, or its cluster is the one that this member
+ * founds.
+ */
 export async function refusalToFound(
   parts: StartParts,
   { clusterId, memberId, members }: Founded,

@@ -101,7 +101,9 @@ export class OriginSearch {
     return new Rejoin(config, { ...ports, ask, witness, seed }).resolve()
   }
 
-  /** Describes the cluster to the members that ask, until `close`. Returns a sentence if it cannot. */
+  /**
+   * Describes the cluster to the members that ask, until `close`. Returns a sentence if it cannot.
+   */
   announce(cluster: RemoteCluster): Promise<string | undefined> {
     this.#announced = cluster
     return this.#listen()
@@ -174,7 +176,9 @@ export class OriginSearch {
     await listener?.close()
   }
 
-  /** Returns the settings with the initial members filled in by discovery, if that is configured. */
+  /**
+   * Returns the settings with the initial members filled in by discovery, if that is configured.
+   */
   async #discoverMembers(config: Config): Promise<SearchResult> {
     if (config.discovery === undefined) return { ok: true, config }
     const { findMembers } = await import('../../server/bootstrap/member-search.ts')

@@ -87,7 +87,10 @@ function unlessSilent<Result>(read: (onProgress: () => void) => Promise<Result>)
   })
 }
 
-/** Returns undefined if the cluster has saved nothing in the repository. Rejects if that is not certain. */
+/**
+ * Returns undefined if the cluster has saved nothing in the repository. Rejects if that is not
+ * certain.
+ */
 async function newestTimeline(
   { clusterId, repositories }: Survivor,
   repository: RepositorySettings,
@@ -106,7 +109,10 @@ async function newestTimeline(
   throw new Error('it is not the repository that this member has used, so check its mount')
 }
 
-/** Like the forced start, the restore gives a cluster of this member alone, which the others may rejoin. */
+/**
+ * Like the forced start, the restore gives a cluster of this member alone, which the others may
+ * rejoin.
+ */
 function memberFlags(member: SurvivorSettings): string[] {
   if (member.rejoinAfterLoss && member.initialCluster.ok) return restoreFlagsOf(member)
   const { name, dataDirectory, walDirectory, initialClusterToken } = member

@@ -21,7 +21,9 @@ import { RequestSplitter } from './request-splitter.ts'
 
 /** Reading pauses while this much input waits. Below that, the server still sees a disconnect. */
 const WAITING_BYTES_MAX = 16 * 1024
-/** node:http drops the headers beyond this count, and one of those could say where the body ends. */
+/**
+ * node:http drops the headers beyond this count, and one of those could say where the body ends.
+ */
 export const HEADER_COUNT_LIMIT = 1000
 const UPGRADE_OPTION = /(?:^|,)\s*upgrade\s*(?:,|$)/i
 
@@ -203,7 +205,8 @@ export class Http1Connection {
 
   /**
    * Closing a socket with unread input resets it, and the client may lose responses that it has yet
-   * to read. So the server only ends its side, unless a response was aborted in the middle of a write.
+   * to read. So the server only ends its side, unless a response was aborted in the middle of a
+   * write.
    */
   readonly #closeSocket = (): void => {
     if (this.#socket.writableLength > 0) this.#socket.destroy()

@@ -3,9 +3,10 @@
  * It validates nothing: node:http parses each piece, and its verdict ends the connection.
  *
  * A piece may differ from the input in two ways:
- * - The Upgrade header is renamed. Once node:http has seen that header, it drops the bytes after the
- *   request, and stops reporting errors, even if the server declines the offer.
- * - A lone LF becomes CRLF, because `printf … | nc` and hand-written probes end their lines that way.
+ * - The Upgrade header is renamed. Once node:http has seen that header, it drops the bytes after
+ *   the request, and stops reporting errors, even if the server declines the offer.
+ * - A lone LF becomes CRLF, because `printf … | nc` and hand-written probes end their lines that
+ *   way.
  */
 
 import type { IncomingHttpHeaders } from 'node:http'
@@ -20,7 +21,9 @@ export class RequestSplitter {
   /** The value of the Upgrade header in the current request, in lower case. */
   offer: string | undefined
   #unread = EMPTY
-  /** The lines that come next: the first of a request, its headers or trailers, or a chunk's size. */
+  /**
+   * The lines that come next: the first of a request, its headers or trailers, or a chunk's size.
+   */
   #lines: 'start' | 'fields' | 'chunk-size' = 'start'
   /** The bytes of a body or a chunk that come before those lines. */
   #dataBytes = 0

@@ -175,8 +175,8 @@ export class Call
   fail(error: StatusError): void {
     if (!this.#state.finish(error.code)) return
     this.#release()
-    // With a password, Go's client logs in before each stream. If it takes two members in turn, every
-    // retry comes here again. After REFUSED_STREAM, gRPC itself retries on the next member.
+    // With a password, Go's client logs in before each stream. If it takes two members in turn,
+    // every retry comes here again. After REFUSED_STREAM, gRPC itself retries on the next member.
     const isRefused = error === BUSY && this.#method.kind === 'bidi' && !this.#stream.hasAnswered
     if (isRefused && isFromGoClient(this) && this.metadata('token') !== undefined)
       this.#stream.reset(ERROR.REFUSED_STREAM)

@@ -1,9 +1,10 @@
 /**
- * Cancels the calls of closed connections, a slice in each event-loop turn. When an application with
- * 100,000 streams exits, cancelling them all at once would take longer than the election timeout.
+ * Cancels the calls of closed connections, a slice in each event-loop turn. When an application
+ * with 100,000 streams exits, canceling them all at once would take longer than the election
+ * timeout.
  */
 
-/** Cancelling a watch takes about 10 µs. */
+/** Canceling a watch takes about 10 µs. */
 export const CANCELS_PER_TURN = 1000
 
 interface Cancellable {

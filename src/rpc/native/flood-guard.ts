@@ -14,7 +14,7 @@ interface Budget extends Rate {
 }
 
 const BUDGETS = {
-  /** Calls cancelled as soon as they were opened (CVE-2023-44487), and calls above the limit. */
+  /** Calls canceled as soon as they were opened (CVE-2023-44487), and calls above the limit. */
   reset: { perResponseFrame: 1, burst: 10_000, perSecond: 1000 },
   /** Streams that the server had to reset because the client broke the protocol (CVE-2025-8671). */
   'stream-error': { perResponseFrame: 1, burst: 100, perSecond: 10 },

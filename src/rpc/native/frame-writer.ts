@@ -22,7 +22,10 @@ const LARGE_BYTES = 8 * 1024
 const LOOP_COPY_MAX = 32
 /** A slab that is still partly being sent stays in use only if this much of it is free. */
 const WORTHWHILE_BYTES = 256
-/** A TLS write never completes at once, so its slab stays with the connection. Short output gets a small one. */
+/**
+ * A TLS write never completes at once, so its slab stays with the connection. Short output gets a
+ * small one.
+ */
 const SMALL_SLAB_BYTES = 4 * 1024
 const NOTHING = Buffer.alloc(0)
 

@@ -1,10 +1,11 @@
 /**
  * Acknowledges a client's pings, and delays those that follow data.
  *
- * grpc-go and grpc-java ping whenever data arrives and no ping is pending. They size their windows by the bytes
- * that arrive until the acknowledgement, but only when that rate is their best so far. A busy member sends
- * one window in each turn, so a window that was measured on an idle member is too small, and would never grow.
- * With the delay, clients size it for a long turn. They also ping less often, which saves packets and wake-ups.
+ * grpc-go and grpc-java ping whenever data arrives and no ping is pending. They size their windows
+ * by the bytes that arrive until the acknowledgement, but only when that rate is their best so far.
+ * A busy member sends one window in each turn, so a window that was measured on an idle member is
+ * too small, and would never grow. With the delay, clients size it for a long turn. They also ping
+ * less often, which saves packets and wake-ups.
  */
 
 import { NO_SLOT, type Timed } from './deadline-wheel.ts'

@@ -2,8 +2,8 @@
  * Reusable buffers for requests that span several frames. A new buffer of 200 kB costs twenty times
  * as much as a copy of that size: its pages are fresh, and it brings the next GC closer.
  *
- * Only methods with `copiesRequest` use them. A buffer comes back once its call has succeeded; after
- * any other end the handler may still be running, so the buffer is left to the GC.
+ * Only methods with `copiesRequest` use them. A buffer comes back once its call has succeeded;
+ * after any other end the handler may still be running, so the buffer is left to the GC.
  */
 
 const KEPT_COUNT = 32

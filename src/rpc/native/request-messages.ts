@@ -24,7 +24,10 @@ export interface MessageSink {
   readonly isWaiting?: boolean
   /** Reports the size of a message that spans several frames, before its body. */
   onAnnounced?(bytes: number): void
-  /** Reports how much of that message has arrived. Returns true if the sink counts those bytes itself. */
+  /**
+   * Reports how much of that message has arrived. Returns true if the sink counts those bytes
+   * itself.
+   */
   countsPartial?(bytes: number): boolean
   /** `bytes` may be a view into the chunk that was read. */
   onRequestMessage(bytes: Buffer): void

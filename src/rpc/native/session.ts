@@ -47,7 +47,9 @@ import type { ConnectionAccount } from '../../memory/connection-account.ts'
 /** Receive windows: the unprocessed bytes allowed per connection and per stream. */
 const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024
 const STREAM_WINDOW_BYTES = 1024 * 1024
-/** The window that a stream starts with, if the member could not hold an upload of each connection. */
+/**
+ * The window that a stream starts with, if the member could not hold an upload of each connection.
+ */
 const CROWDED_WINDOW_BYTES = 16 * 1024
 /** The same once an upload of its connection has had to wait. */
 const NARROW_WINDOW_BYTES = SMALL_REQUEST_BYTES + MESSAGE_PREFIX_BYTES

@@ -3,7 +3,7 @@
  * because its stream gets no flow-control credit. Other calls on the same connection go on.
  *
  *     login ─► waiting ─► receiving ─┬─► running ─► ended
- *                                    └─► complete ─┘ (only a write, while there is no room for its copies)
+ *                                    └─► complete ─┘ (a write that has no room for its copies)
  *
  * A connection's first write waits only for real memory. So a client that stalls in the middle of
  * its uploads slows other writers down, but cannot stop them.

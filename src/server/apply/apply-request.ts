@@ -91,7 +91,9 @@ function execute(
   }
 }
 
-/** A standby and a CORRUPT alarm reject every change; a NOSPACE alarm rejects those that add data. */
+/**
+ * A standby and a CORRUPT alarm reject every change; a NOSPACE alarm rejects those that add data.
+ */
 function refuse(state: ReplicatedState, growing?: GrowingRequest): Outcome<never> | undefined {
   if (state.standby.isFollowing) return { ok: false, error: 'standby' }
   if (state.alarms.isActive(AlarmType.CORRUPT)) return { ok: false, error: 'corrupt' }

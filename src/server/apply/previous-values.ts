@@ -32,7 +32,10 @@ export class PreviousValues implements DeferredValues {
     this.#read = 0
   }
 
-  /** Returns records in key order; fewer than `max` if they are long or cold, or `isOver` returns true. */
+  /**
+   * Returns records in key order; fewer than `max` if they are long or cold, or `isOver` returns
+   * true.
+   */
   next(max: number, isOver?: IsOver): EncodedKeyValue[] | undefined {
     if (this.#read === this.#versions.length) {
       this.#versions = this.#walk.next(max)

@@ -65,8 +65,8 @@ export class RangeExecution {
   #total: number | undefined
 
   /**
-   * `revision` must be resolved (> 0) and readable. Unless it `mayBlock`, a step also ends at a cold
-   * record, and the caller must prefetch `records` before the next one.
+   * `revision` must be resolved (> 0) and readable. Unless it `mayBlock`, a step also ends at a
+   * cold record, and the caller must prefetch `records` before the next one.
    */
   constructor(store: Store, request: RangeRequest, revision: number, mayBlock = true) {
     this.records = new RecordReader(store, mayBlock)

@@ -310,7 +310,10 @@ function maxBytesPerMessage({ maxBytesPerMessage: bytes }: BootstrapOptions): nu
   return bytes ?? MAX_BYTES_PER_MESSAGE
 }
 
-/** LevelDB merges a damaged table into new ones with valid checksums, so only the count shows a loss. */
+/**
+ * LevelDB merges a damaged table into new ones with valid checksums, so only the count shows a
+ * loss.
+ */
 function findMiscount(
   { recordCount }: Checkpoint,
   { recordsInUse }: StateStore,

@@ -31,7 +31,9 @@ export interface Survivor {
 }
 
 export interface ForcePorts extends RollCallPorts {
-  /** Answers the other members' queries with `cluster` from now on. Returns a sentence if it cannot. */
+  /**
+   * Answers the other members' queries with `cluster` from now on. Returns a sentence if it cannot.
+   */
   readonly announce?: (cluster: RemoteCluster) => Promise<string | undefined>
 }
 

@@ -1,6 +1,6 @@
 /**
- * Finds the revision after a log is fully applied, without changing the state store. Only applying an
- * entry shows whether it writes: a compare may fail, or a permission may be missing.
+ * Finds the revision after a log is fully applied, without changing the state store. Only applying
+ * an entry shows whether it writes: a compare may fail, or a permission may be missing.
  */
 
 import type { Backend, BackendRecord, Logger } from '../../base/ports.ts'

@@ -57,7 +57,9 @@ export class Seeding {
     return text === undefined ? undefined : { text, isClaiming: this.#isClaiming }
   }
 
-  /** Takes one round of offers by peer URL. Returns undefined unless this member has tried to fill. */
+  /**
+   * Takes one round of offers by peer URL. Returns undefined unless this member has tried to fill.
+   */
   async onRound(byUrl: ReadonlyMap<string, SeedOffer | undefined>): Promise<Origin | undefined> {
     const offers = new Map<string, string>()
     for (const { name, peerUrls } of this.#members.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {

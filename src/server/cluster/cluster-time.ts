@@ -64,7 +64,10 @@ export class ClusterTime {
     this.#correctionMs = 0
   }
 
-  /** Stands still after a small step back, so that no write is dated before a moment that has passed. */
+  /**
+   * Stands still after a small step back, so that no write is dated before a moment that has
+   * passed.
+   */
   #wallMs(): number {
     const wallMs = this.#ports.wallMs()
     const backMs = this.#lastWallMs - wallMs

@@ -3,8 +3,9 @@
  * fixed limit, the member raises the NOSPACE alarm, as at the quota.
  *
  * The index counts its own memory. Leases count generously, but only up to the size
- * of the whole heap. Deletions take memory too, until they are compacted, and may exceed the limit by an
- * eighth. Nobody can refuse the expiry of a lease, so the tombstones of its keys count in advance.
+ * of the whole heap. Deletions take memory too, until they are compacted, and may exceed the limit
+ * by an eighth. Nobody can refuse the expiry of a lease, so the tombstones of its keys count in
+ * advance.
  */
 
 import type { HeapUsage } from '../../base/ports.ts'
@@ -33,7 +34,10 @@ const LEASED_TOMBSTONE_BYTES = 80
 const DELETION_SHARE = 1 / 8
 /** A store that is far beyond its limit can still delete this much between two compactions. */
 const DELETION_SHARE_MIN = 1 / 128
-/** Tombstones that cannot be compacted yet are exempt, up to this share. The heap can still load that. */
+/**
+ * Tombstones that cannot be compacted yet are exempt, up to this share. The heap can still load
+ * that.
+ */
 const KEPT_SHARE = 1 / 7
 /** The exemption leaves this share of the limit free, so that some writes fit again. */
 const REOPENED_SHARE = 1 / 32
@@ -70,7 +74,10 @@ export class KeyMemory {
     return this.#ports.heap.advice
   }
 
-  /** The part of `limitBytes` that is taken. Many short keys take more than their size, for the gaps between them. */
+  /**
+   * The part of `limitBytes` that is taken. Many short keys take more than their size, for the gaps
+   * between them.
+   */
   get bytes(): number {
     return (Math.max(0, this.#usedBytes + this.#adjustment) * this.limitBytes) / this.#fixedLimit(0)
   }
@@ -81,7 +88,9 @@ export class KeyMemory {
     return this.#estimate >= roomBytes && this.#usedBytes >= roomBytes
   }
 
-  /** Like `deletableKeys >= keyCount`, by the estimate alone, which is cheap enough for every write. */
+  /**
+   * Like `deletableKeys >= keyCount`, by the estimate alone, which is cheap enough for every write.
+   */
   get canDeleteAll(): boolean {
     return this.#deletableBeside(this.#estimate) >= this.#ports.applier.store.keyCount
   }
@@ -117,8 +126,9 @@ export class KeyMemory {
   }
 
   /**
-   * A compaction keeps the keys that its own revision deleted, and without a write there is no later
-   * revision to compact at. So until the next one, just enough of them is exempt to let some writes in.
+   * A compaction keeps the keys that its own revision deleted, and without a write there is no
+   * later revision to compact at. So until the next one, just enough of them is exempt to let some
+   * writes in.
    */
   #noteCompaction(): void {
     const { index, currentRevision, finishedCompactRevision: revision } = this.#ports.applier.store
@@ -150,7 +160,10 @@ export class KeyMemory {
     return this.#ports.applier.leases.size * LEASE_BYTES
   }
 
-  /** A deletion adds its tombstones at once, so it must also fit into the memory that is really free. */
+  /**
+   * A deletion adds its tombstones at once, so it must also fit into the memory that is really
+   * free.
+   */
   #deletableBeside(usedBytes: number): number {
     const realBytes = this.#estimate + Math.max(0, this.#ports.accounts.governor.keyRoomBytes)
     const limitBytes = Math.min(this.#alarmBytes, realBytes) * (1 + DELETION_SHARE)

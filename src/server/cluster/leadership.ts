@@ -150,7 +150,8 @@ export class Leadership {
 
   /**
    * Every member writes the same, so a voter that has all committed entries and little to write has
-   * a better disk. Without one the leader stays, so the leadership does not circle among slow disks.
+   * a better disk. Without one the leader stays, so the leadership does not circle among slow
+   * disks.
    */
   #searchForBetterDisk(): void {
     const { progress, commit, leadTransferee } = this.#raftNode.status()
@@ -183,8 +184,8 @@ export class Leadership {
   }
 
   /**
-   * No follower can catch up for a transfer. The leader stays if the others cannot elect one without
-   * it, because it still serves reads.
+   * No follower can catch up for a transfer. The leader stays if the others cannot elect one
+   * without it, because it still serves reads.
    */
   #resign(): void {
     const { raftNode, isConnected, logger } = this.#ports

@@ -1,6 +1,6 @@
 /**
- * Keeps this member's memory stop (client/memory-stop.ts) in line with its memory. Each tick compares
- * the two, so a lost proposal or an operator's disarm needs no special case.
+ * Keeps this member's memory stop (client/memory-stop.ts) in line with its memory. Each tick
+ * compares the two, so a lost proposal or an operator's disarm needs no special case.
  */
 
 import { isMemoryStop, memoryStopOf, ownerOfStop } from '../../client/memory-stop.ts'
@@ -51,7 +51,9 @@ export class MemoryStop {
     if (ended !== undefined) this.#propose(AlarmAction.DEACTIVATE, ended.memberId)
   }
 
-  /** A member that is down or gone cannot end its own stop, and needs none, so the leader ends it. */
+  /**
+   * A member that is down or gone cannot end its own stop, and needs none, so the leader ends it.
+   */
   #hasEnded(alarmId: string): boolean {
     const { applier, raftNode, governor, isConnected } = this.#ports
     if (alarmId === this.#ownId) return !governor.keys.isStopped

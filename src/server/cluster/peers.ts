@@ -120,7 +120,7 @@ export class Peers implements TransportEvents {
     })
   }
 
-  /** Starts dialling. Calls `onAllForeign` if every peer's URL leads to another cluster. */
+  /** Starts dialing. Calls `onAllForeign` if every peer's URL leads to another cluster. */
   start(answers: PeerHandlers, onAllForeign: () => void): void {
     assert(this.#answers === undefined, 'the peers start once')
     this.#onAllForeign = onAllForeign

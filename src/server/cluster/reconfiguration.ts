@@ -1,7 +1,7 @@
 /**
  * Checks, whenever a membership change is offered to the leader, that the cluster will keep its
- * quorum. The checks use this member's view, and the leader takes the change only if it has the same
- * voters. Rules that must be deterministic are checked again when the change is applied.
+ * quorum. The checks use this member's view, and the leader takes the change only if it has the
+ * same voters. Rules that must be deterministic are checked again when the change is applied.
  *
  *     add voter      started voters   ≥ quorum of the voters plus the newcomer
  *     add any        connected voters ≥ quorum of the voters plus the newcomer, counted as down

@@ -20,7 +20,9 @@ export interface RemovalPorts {
   readonly confirmations: Pick<ChangeConfirmations, 'wait'>
   readonly clock: Clock
   readonly logger: Logger
-  /** Fails pending requests, which can no longer finish, so that the stop does not wait for them. */
+  /**
+   * Fails pending requests, which can no longer finish, so that the stop does not wait for them.
+   */
   readonly endRequests: () => void
   /** Called once, when the member should stop. */
   readonly onRemoved: () => void

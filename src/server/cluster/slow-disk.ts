@@ -13,7 +13,9 @@ export interface DiskUsers {
   readonly peers: Pick<Peers, 'snapshotDiskWaitMs'>
 }
 
-/** Whether the disk is behind with its writes, or does not deliver a follower's snapshot or entries. */
+/**
+ * Whether the disk is behind with its writes, or does not deliver a follower's snapshot or entries.
+ */
 export function isDiskSlow(
   { raftNode, backlog, peers }: DiskUsers,
   electionTimeoutMs: number,

@@ -134,7 +134,10 @@ export class Consensus {
     return this.raftNode.isSoleVoter && !isAwaited && this.#ports.state.pendingBytes === 0
   }
 
-  /** Runs at every heartbeat. `afterMs` is the planned time since the previous tick, and this one is `lateMs` late. */
+  /**
+   * Runs at every heartbeat. `afterMs` is the planned time since the previous tick, and this one is
+   * `lateMs` late.
+   */
   tick(afterMs: number, lateMs: number): void {
     if (!this.raftNode.isInstalling) this.backlog.tick(afterMs)
     this.#pauseRecovery.tick(afterMs, lateMs)

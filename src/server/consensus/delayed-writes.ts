@@ -1,4 +1,6 @@
-/** Starts the writes of each connection in the order of their arrival, however long each is delayed. */
+/**
+ * Starts the writes of each connection in the order of their arrival, however long each is delayed.
+ */
 
 import type { Caller } from '../caller.ts'
 
@@ -16,7 +18,9 @@ export class DelayedWrites {
     return this.#queues.has(connection)
   }
 
-  /** Queues a write. Call the result when its delay is over: `start` runs after the earlier ones. */
+  /**
+   * Queues a write. Call the result when its delay is over: `start` runs after the earlier ones.
+   */
   add(connection: Connection): (start: () => void) => void {
     const queue = this.#queues.get(connection) ?? new Set()
     const place: Place = { start: undefined }

@@ -1,4 +1,6 @@
-/** The proposals that wait for a leader or a disk. A write never overtakes one of its connection. */
+/**
+ * The proposals that wait for a leader or a disk. A write never overtakes one of its connection.
+ */
 
 import { assert } from '../../base/assert.ts'
 import type { Caller } from '../caller.ts'
@@ -35,7 +37,9 @@ export class HeldProposals {
     return inOrder([...this.#all])
   }
 
-  /** Yields the proposals by arrival, but skips those behind a write that the loop has left held. */
+  /**
+   * Yields the proposals by arrival, but skips those behind a write that the loop has left held.
+   */
   *unblocked(): Generator<Proposal> {
     const blocked = new Set<Connection>()
     for (const proposal of this.values()) {

@@ -1,6 +1,6 @@
 /**
- * Reads the entries that Raft requests for followers. The state has them too, so a failed read is not
- * fatal: the log then begins after them, and the follower gets a snapshot.
+ * Reads the entries that Raft requests for followers. The state has them too, so a failed read is
+ * not fatal: the log then begins after them, and the follower gets a snapshot.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'

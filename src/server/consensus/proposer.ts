@@ -45,7 +45,9 @@ import { failStop } from '../../base/assert.ts'
  */
 const ENVELOPE_SURPLUS_BYTES = 11
 
-/** A held proposal's timestamp is refreshed this often, or history would show its write too early. */
+/**
+ * A held proposal's timestamp is refreshed this often, or history would show its write too early.
+ */
 const RESTAMP_MS = 250
 
 /** Beyond this many callers of `onLateResponse`, the oldest is forgotten. */
@@ -126,7 +128,10 @@ export class Proposer {
   /** The number of clients' writes in the state `appended`, and their term. */
   #appendedCount = 0
   #appendedTerm = 0
-  /** Messages in flight to the leader, oldest first. A Map would keep their calls until a full GC (base/number-map.ts). */
+  /**
+   * Messages in flight to the leader, oldest first. A Map would keep their calls until a full GC
+   * (base/number-map.ts).
+   */
   readonly #forwarded: Forwarded[] = []
   /** The listeners of proposals that timed out and may still be applied, by request ID. */
   readonly #lateListeners = new Map<number, NonNullable<Caller['onLateResponse']>>()
@@ -304,7 +309,8 @@ export class Proposer {
     for (const proposal of this.#held.values()) {
       if (hasLeft(proposal.caller)) this.#fail(proposal, 'timeout')
     }
-    // The leader takes or refuses one turn's proposals together, so small ones go without the others.
+    // The leader takes or refuses one turn's proposals together, so small ones go without the
+    // others.
     const sendsOnlySmall = room < this.#held.bytes && [...this.#held.unblocked()].some(isSmall)
     for (const proposal of this.#held.unblocked()) {
       // The next tick fails one that is overdue.

@@ -5,8 +5,8 @@
  *                  at ease       │ entries in the log count too    │
  *                                           │ only small writes    │ a follower stops applying
  *
- * A burst fills the backlog of any disk, so being full is no fault. A disk is behind only if it then
- * needs several election timeouts for that backlog.
+ * A burst fills the backlog of any disk, so being full is no fault. A disk is behind only if it
+ * then needs several election timeouts for that backlog.
  */
 
 import type { HeapUsage, Logger } from '../../base/ports.ts'
@@ -15,7 +15,9 @@ import type { StateStore } from '../../storage/ports.ts'
 import { inBackground } from '../job.ts'
 import { reserveFor } from './small-writes.ts'
 
-/** In election timeouts. With a limit of 64 MiB, a disk that writes under about 10 MB/s is behind. */
+/**
+ * In election timeouts. With a limit of 64 MiB, a disk that writes under about 10 MB/s is behind.
+ */
 const BEHIND_AFTER = 5
 /** Once the heap is this full, the backlog may take only this share of it, whatever the budget. */
 const TIGHT_HEAP = { used: 2 / 3, backlog: 1 / 64 }
@@ -88,7 +90,9 @@ export class StateBacklog {
     return this.#ports.state.pendingBytes > 2 * this.#limit + acceptedBytes || this.#crowdsHeap
   }
 
-  /** A replay applies short records far faster than they are written, and each is several objects. */
+  /**
+   * A replay applies short records far faster than they are written, and each is several objects.
+   */
   get #crowdsHeap(): boolean {
     const heap = this.#heap
     if (heap === undefined) return false

@@ -56,9 +56,9 @@ export class WriteAdmission {
   }
 
   /**
-   * Decides after the connection's earlier writes. An anonymous client is rejected before its request is
-   * proposed, or anyone could fill the log. The member catches up first, because authentication may have
-   * been disabled in the meantime.
+   * Decides after the connection's earlier writes. An anonymous client is rejected before its
+   * request is proposed, or anyone could fill the log. The member catches up first, because
+   * authentication may have been disabled in the meantime.
    */
   admitLater(caller: Caller, bytes: number, onDecided: (refusal?: ErrorName) => void): void {
     const lackedUser = this.#lacksUser(caller)

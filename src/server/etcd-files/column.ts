@@ -1,4 +1,6 @@
-/** A 32-bit integer for each key, outside V8's heap. It grows by pages, so nothing is ever copied. */
+/**
+ * A 32-bit integer for each key, outside V8's heap. It grows by pages, so nothing is ever copied.
+ */
 
 const PAGE_BITS = 12
 const PAGE_MASK = 2 ** PAGE_BITS - 1

@@ -1,9 +1,9 @@
 /**
  * The members of a stopped etcd's cluster, after the last entry of its log.
  *
- * A log that reaches back to its first entry is trusted over the database, which may list members from
- * before a restore. The log also holds the changes that etcd rejected when it applied them, so they
- * are checked here by the same rules.
+ * A log that reaches back to its first entry is trusted over the database, which may list members
+ * from before a restore. The log also holds the changes that etcd rejected when it applied them, so
+ * they are checked here by the same rules.
  */
 
 import { isTexts } from '../../base/field.ts'

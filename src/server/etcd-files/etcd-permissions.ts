@@ -10,8 +10,8 @@ import type { InternalRequestInput } from '../../codec/generated/quoratepb.ts'
 import { applyAuthRequest, type AuthRequest } from '../apply/apply-auth.ts'
 
 /**
- * A user without roles, who exists only during the replay. etcd treats a caller without a valid login
- * like such a user, who may still revoke a lease that has no keys.
+ * A user without roles, who exists only during the replay. etcd treats a caller without a valid
+ * login like such a user, who may still revoke a lease that has no keys.
  */
 const GUEST = '\0guest'
 

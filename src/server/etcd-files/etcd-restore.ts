@@ -193,8 +193,8 @@ function asStandby(checkpoint: Checkpoint, of: RestoreOptions['standbyOf']): Che
 }
 
 /**
- * Returns the checkpoint after entries 1 to n, which add the founders. The state hash starts from the
- * data, so the corruption check stops a founder that was restored from another snapshot.
+ * Returns the checkpoint after entries 1 to n, which add the founders. The state hash starts from
+ * the data, so the corruption check stops a founder that was restored from another snapshot.
  */
 export function newCheckpoint(
   { leases, consistentIndex: _index, ...state }: EtcdState,

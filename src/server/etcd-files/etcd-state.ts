@@ -36,7 +36,10 @@ const KEY_BUCKET = 'key'
 const FIRST_REVISION = 1
 const SEPARATOR = 0x5f
 const TOMBSTONE_MARK = 0x74
-/** This many leases leave about 1 MiB of garbage, which a member's backup must collect before it reads on. */
+/**
+ * This many leases leave about 1 MiB of garbage, which a member's backup must collect before it
+ * reads on.
+ */
 const SLICE_ITEMS = 2000
 
 /** Receives key records in revision order. Resolves when it can take more. */

@@ -1,4 +1,7 @@
-/** Checks a large snapshot's hash on another thread, because that is up to a fifth of a restore's time. */
+/**
+ * Checks a large snapshot's hash on another thread, because that is up to a fifth of a restore's
+ * time.
+ */
 
 import { once } from 'node:events'
 import { availableParallelism } from 'node:os'

@@ -89,7 +89,9 @@ export class HistoryCheck {
     this.#leases.set(2 * number + 1, this.#lease.getInt32(4))
   }
 
-  /** Most records share a buffer with the one before, and a view of it saves a third of the time. */
+  /**
+   * Most records share a buffer with the one before, and a view of it saves a third of the time.
+   */
   #checksumOf({ buffer, byteOffset, length }: Uint8Array): number {
     if (this.#view.buffer !== buffer) this.#view = new DataView(buffer)
     return rangeCrc32c(this.#view, byteOffset, byteOffset + length) | 0

@@ -26,7 +26,10 @@ export interface DownloadOptions {
   readonly calls?: DownloadCalls | undefined
 }
 
-/** Resolves with the server's version, if it sends one, once the file is on disk. Does not verify it. */
+/**
+ * Resolves with the server's version, if it sends one, once the file is on disk. Does not verify
+ * it.
+ */
 export async function downloadSnapshot(
   client: EtcdClient,
   path: string,

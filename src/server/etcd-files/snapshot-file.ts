@@ -13,7 +13,10 @@ import { nextTurn } from '../turn.ts'
 const HASH_BYTES = 32
 /** Pages fill whole sectors, so the remainder shows whether there is a hash. */
 const SECTOR_BYTES = 512
-/** The read-ahead size. Most pages are small and adjacent, but each jump to a branch allocates a new window. */
+/**
+ * The read-ahead size. Most pages are small and adjacent, but each jump to a branch allocates a new
+ * window.
+ */
 const WINDOW_BYTES = 128 * 1024
 
 /** Reports that a pass over a file of `size` bytes has read `bytes` more. */

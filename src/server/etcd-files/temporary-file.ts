@@ -14,8 +14,8 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const
 const foldersInUse = new Set<string>()
 
 /**
- * Lends `use` an unused path. The file is removed even if the process exits or is interrupted. After a
- * kill, the next user of `parent` removes it.
+ * Lends `use` an unused path. The file is removed even if the process exits or is interrupted.
+ * After a kill, the next user of `parent` removes it.
  */
 export async function withTemporaryFile<Result>(
   use: (path: string) => Promise<Result>,

@@ -1,6 +1,7 @@
 /**
- * Measures how often a CPU limit stops this process. The kernel grants a control group its CPU time in
- * periods, usually of 100 ms, and counts the periods in which the group used it up and had to wait.
+ * Measures how often a CPU limit stops this process. The kernel grants a control group its CPU time
+ * in periods, usually of 100 ms, and counts the periods in which the group used it up and had to
+ * wait.
  */
 
 import { groupFolders, readOrEmpty } from '../../memory/container-limit.ts'

@@ -1,4 +1,6 @@
-/** Passes a log file's mode and owners on to its successor, so that a log shipper can keep reading. */
+/**
+ * Passes a log file's mode and owners on to its successor, so that a log shipper can keep reading.
+ */
 
 import { fchmodSync, fchownSync, fstatSync, type Stats } from 'node:fs'
 

@@ -1,4 +1,6 @@
-/** The duration of calls for `--metrics extensive`, under the name that Go's gRPC middleware uses. */
+/**
+ * The duration of calls for `--metrics extensive`, under the name that Go's gRPC middleware uses.
+ */
 
 import type { Registry } from 'prom-client'
 import { awaitable } from '../../base/pending.ts'

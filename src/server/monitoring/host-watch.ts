@@ -1,7 +1,7 @@
 /**
- * Watches what only a member can see of its machine: its CPU time, its disk, its links, its files and
- * its certificates. It exports them as gauges of the recent past, and doctor, the console and the
- * alerts all judge those gauges.
+ * Watches what only a member can see of its machine: its CPU time, its disk, its links, its files
+ * and its certificates. It exports them as gauges of the recent past, and doctor, the console and
+ * the alerts all judge those gauges.
  */
 
 import type { Registry } from 'prom-client'
@@ -34,7 +34,9 @@ const LOST_FILE =
 
 interface Second {
   readonly hasStalled: boolean
-  /** Zero if the member lacked CPU time, because a sync also takes long if its thread may not run. */
+  /**
+   * Zero if the member lacked CPU time, because a sync also takes long if its thread may not run.
+   */
   readonly syncs: SyncCounts
   /** The total at the start of the second. */
   readonly refusedBefore: number

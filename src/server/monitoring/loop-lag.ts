@@ -1,7 +1,8 @@
 /**
- * The event loop's lag since the last scrape, as prom-client defines it: the intervals of a timer that
- * is due every 10 ms. A real timer would add a tenth to the CPU time of a lightly loaded member. So the
- * end of each turn works out when it would have fired: on time while the loop was idle, or else now.
+ * The event loop's lag since the last scrape, as prom-client defines it: the intervals of a timer
+ * that is due every 10 ms. A real timer would add a tenth to the CPU time of a lightly loaded
+ * member. So the end of each turn works out when it would have fired: on time while the loop was
+ * idle, or else now.
  */
 
 import { createHistogram, performance } from 'node:perf_hooks'
@@ -42,7 +43,9 @@ export class LoopLag {
     loop.afterTurn(this.#onTurnEnd)
   }
 
-  /** A process that is frozen while it waits for events looks idle. Only a late tick reveals that. */
+  /**
+   * A process that is frozen while it waits for events looks idle. Only a late tick reveals that.
+   */
   onTick(lateMs: number): void {
     this.#tickDueMs = Math.min(this.#tickDueMs, this.#loop.nowMs() - lateMs)
   }

@@ -1,4 +1,7 @@
-/** A member's memory in the last five minutes, so that the console can show growth as soon as it opens. */
+/**
+ * A member's memory in the last five minutes, so that the console can show growth as soon as it
+ * opens.
+ */
 
 import type { Clock } from '../../base/ports.ts'
 import type { MemoryReport } from '../../codec/generated/quoratepb.ts'

@@ -1,6 +1,6 @@
 /**
- * Renders a metric in Prometheus's text format. prom-client escapes and joins all labels again at each
- * scrape, which takes most of its time. Here a set of labels is formatted once.
+ * Renders a metric in Prometheus's text format. prom-client escapes and joins all labels again at
+ * each scrape, which takes most of its time. Here a set of labels is formatted once.
  */
 
 import type { Labels, Sample } from './plain-metric.ts'

@@ -1,4 +1,6 @@
-/** Process metrics: event loop, GC, memory and files. Collecting them starts with the first scrape. */
+/**
+ * Process metrics: event loop, GC, memory and files. Collecting them starts with the first scrape.
+ */
 
 import { collectDefaultMetrics, Counter, Gauge, type Registry } from 'prom-client'
 import { packageVersion } from '../../config/version.ts'

@@ -1,9 +1,9 @@
 /**
- * Reports to systemd that the server is ready, for units of `Type=notify`. Node has no Unix datagram
- * sockets, so `systemd-notify` sends the message, and the unit needs `NotifyAccess=all`.
+ * Reports to systemd that the server is ready, for units of `Type=notify`. Node has no Unix
+ * datagram sockets, so `systemd-notify` sends the message, and the unit needs `NotifyAccess=all`.
  *
- * Before version 246, systemd drops the message of an unprivileged sender that has exited by the time
- * it is read. So the message is repeated until systemd shows the unit as active.
+ * Before version 246, systemd drops the message of an unprivileged sender that has exited by the
+ * time it is read. So the message is repeated until systemd shows the unit as active.
  */
 
 import { execFile } from 'node:child_process'
@@ -43,7 +43,9 @@ export async function reportReady(pid: number, ports: SystemdPorts, logger: Logg
   }
 }
 
-/** The state of the unit whose main process is `pid`; undefined when systemd does not report one. */
+/**
+ * The state of the unit whose main process is `pid`; undefined when systemd does not report one.
+ */
 async function unitState(pid: number, { run }: SystemdPorts): Promise<string | undefined> {
   // systemctl exits with 3 while a unit is starting.
   const status = await run('systemctl', ['status', '--lines=0', String(pid)]).catch(

@@ -119,8 +119,8 @@ export class SlowRequests {
   }
 
   /**
-   * Returns the stages to report. A throttled member notices late that a sync or a reply is done, so
-   * its stages would blame the disk or the other members for its own CPU limit.
+   * Returns the stages to report. A throttled member notices late that a sync or a reply is done,
+   * so its stages would blame the disk or the other members for its own CPU limit.
    */
   #keep(tookMs: number, about: LogFields, measured: Stages): Stages {
     const stages = this.#isShortOfCpu() ? { 'cpu-limit-ms': tookMs } : measured
@@ -181,9 +181,9 @@ function txnFields({ compare, success, failure }: TxnRequest): LogFields {
 }
 
 function rangeFields(key: Key, rangeEnd = '' as Key): LogFields {
-  return { key: textOf(key), ...(rangeEnd === '' ? {} : { 'range-end': textOf(rangeEnd) }) }
+  return { key: loggedKey(key), ...(rangeEnd === '' ? {} : { 'range-end': loggedKey(rangeEnd) }) }
 }
 
-export function textOf(key: Key): string {
+export function loggedKey(key: Key): string {
   return Buffer.from(key.slice(0, KEY_LENGTH_MAX), 'latin1').toString()
 }

@@ -4,7 +4,8 @@
  *
  *     read index ─► turn ─► first slice ─► (reserve, disk, turn, slice)* ─► response
  *
- * A unary read never waits for memory here. Without room, `reserve` throws, and the engine runs the call again.
+ * A unary read never waits for memory here. Without room, `reserve` throws, and the engine runs the
+ * call again.
  */
 
 import type { Soon } from '../../base/pending.ts'
@@ -264,7 +265,9 @@ export class KvReads {
     this.#checkNotCorrupt()
   }
 
-  /** Another member's alarm says nothing about this one's data. Behind a fence, it may be outdated. */
+  /**
+   * Another member's alarm says nothing about this one's data. Behind a fence, it may be outdated.
+   */
   #checkNotCorrupt(): void {
     const { alarms, headers } = this.#parts
     if (!alarms.isActive(AlarmType.CORRUPT)) return

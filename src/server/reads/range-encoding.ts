@@ -16,7 +16,9 @@ import { RecordParts, type Encodable } from './record-parts.ts'
 
 export type EncodableRange = Encodable<RangeResponseInput>
 
-/** A response that one slice could have read stays an object, as the member's own callers expect. */
+/**
+ * A response that one slice could have read stays an object, as the member's own callers expect.
+ */
 const PLAIN_RECORDS = 200
 const PLAIN_BYTES = 1024 * 1024
 

@@ -56,7 +56,9 @@ export class ReadQueue {
     })
   }
 
-  /** Node settles promises between two immediates, so each step sees the time of those before it. */
+  /**
+   * Node settles promises between two immediates, so each step sees the time of those before it.
+   */
   #plan(wanted: number): void {
     const steps = Math.min(wanted, STEPS_PER_TURN_MAX)
     for (; this.#plannedSteps < steps; this.#plannedSteps++) {

@@ -2,9 +2,9 @@
  * Controls reads' access to the store. Long reads yield between slices, and end early if the caller
  * cancels or the server stops.
  *
- *     open ⇄ paused        While a snapshot is being installed, the records on disk and the index in
- *                          memory do not match. New reads wait, and the installation waits for the
- *                          running ones. None of those waits for a client.
+ *     open ⇄ paused        While a snapshot is being installed, the records on disk and the index
+ *                          in memory do not match. New reads wait, and the installation waits for
+ *                          the running ones. None of those waits for a client.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -17,8 +17,8 @@ import { ReadQueue } from './read-queue.ts'
 import { Slots } from './slots.ts'
 
 /**
- * Yields to the event loop, and first waits for the disk if `records` are cold. Throws if the caller
- * has canceled or the server is stopping.
+ * Yields to the event loop, and first waits for the disk if `records` are cold. Throws if the
+ * caller has canceled or the server is stopping.
  */
 export type Yield = (records?: RecordReader) => Promise<void>
 

@@ -1,8 +1,9 @@
 /**
  * standbypb.Standby: the calls of `quorate standby` and `quorate promote`.
  *
- * They need no capability check. Only a standby proposes their entries, a standby's log starts after
- * a checkpoint, and a release that does not know the entries refuses that checkpoint's format.
+ * They need no capability check. Only a standby proposes their entries, a standby's log starts
+ * after a checkpoint, and a release that does not know the entries refuses that checkpoint's
+ * format.
  */
 
 import { reasonOf } from '../../base/reason.ts'

@@ -3,9 +3,10 @@
  * thread for several heartbeats. MessagePack allows that, because a map or an array is a count
  * followed by its items.
  *
- * Saving a checkpoint copies it about ten times, mostly inside LevelDB, so its size decides the peak
- * memory. Leases are therefore msgpackr's records, which name their fields once. Every release decodes
- * them. They must come last, because a record's tag would be an integer in the other fields.
+ * Saving a checkpoint copies it about ten times, mostly inside LevelDB, so its size decides the
+ * peak memory. Leases are therefore msgpackr's records, which name their fields once. Every release
+ * decodes them. They must come last, because a record's tag would be an integer in the other
+ * fields.
  */
 
 import { pack, Packr } from 'msgpackr'

@@ -24,8 +24,8 @@ import { delay, nextTurn } from '../turn.ts'
 const SLICE_WORK = 100
 /**
  * A busy turn adds more records than that, so history would grow despite the compactions. A slice
- * therefore grows with the records added since the last one. Only every other slice walks the index,
- * and a record may cost the visit of a key too, so 4 would just keep level.
+ * therefore grows with the records added since the last one. Only every other slice walks the
+ * index, and a record may cost the visit of a key too, so 4 would just keep level.
  */
 const WORK_PER_NEW_RECORD = 6
 const SLICE_WORK_MAX = 5000
@@ -33,15 +33,17 @@ const SLICE_WORK_MAX = 5000
 const MS_PER_WORK_MAX = 0.02
 /** How often a blocked index compaction, or a rest, checks whether it can continue. */
 const RETRY_MS = 10
-/** All members compact at the same time. Each waits up to this long, so that they write out of step. */
+/**
+ * All members compact at the same time. Each waits up to this long, so that they write out of step.
+ */
 const STAGGER_MS = 2000
 /** After reclaiming a run, rest this many times as long as it took. */
 const REST = 3
 /** How often the free space is checked while dead records are kept. */
 const SPACE_CHECK_MS = 1000
 /**
- * Dead records may take this share of the free quota. They are a part of `dbSize`, on which operators
- * alert, and release 0.4.0 counts them as in use.
+ * Dead records may take this share of the free quota. They are a part of `dbSize`, on which
+ * operators alert, and release 0.4.0 counts them as in use.
  */
 const FREE_QUOTA_SHARE = 0.2
 
@@ -60,7 +62,9 @@ export interface CompactorPorts {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  /** Runs before an index compaction is finished, so that no checkpoint outdates the saved index. */
+  /**
+   * Runs before an index compaction is finished, so that no checkpoint outdates the saved index.
+   */
   readonly saveIndex: (isCancelled: () => boolean) => Promise<void>
   readonly onIndexCompacted: (tookMs: number, records: number) => void
 }
@@ -109,8 +113,8 @@ export class Compactor {
   }
 
   /**
-   * Call this after a physical compaction was applied. Resolves once it has freed the quota, and its
-   * rewrite has finished, lacks room, or would take longer than `isOutOfTime` allows.
+   * Call this after a physical compaction was applied. Resolves once it has freed the quota, and
+   * its rewrite has finished, lacks room, or would take longer than `isOutOfTime` allows.
    */
   async awaitPhysical(isOutOfTime: () => boolean): Promise<void> {
     const { store } = this.#ports

@@ -121,7 +121,8 @@ export class Upkeep {
 
   /** Call this after the last entry. A final checkpoint and index image speed up the next start. */
   async finish(): Promise<void> {
-    // Without the sweeper, the checkpoint would put all records of a large deletion into memory at once.
+    // Without the sweeper, the checkpoint would put all records of a large deletion into memory at
+    // once.
     this.sweeper.resume()
     await this.snapshotter.take()
     await this.sweeper.pause()

@@ -72,8 +72,9 @@ export class WatchFeeder {
   }
 
   /**
-   * A new scan takes many turns, in which steady writes would outrun even the fastest client. So the
-   * clients get time to read the batch: one turn, and more while no other watcher waits. Returns whether one has.
+   * A new scan takes many turns, in which steady writes would outrun even the fastest client. So
+   * the clients get time to read the batch: one turn, and more while no other watcher waits.
+   * Returns whether one has.
    */
   async #awaitJoin(round: CatchUpRound): Promise<boolean> {
     let timer: NodeJS.Timeout | undefined

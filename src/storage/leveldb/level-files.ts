@@ -135,7 +135,9 @@ function largestSize(tables: readonly LiveTable[]): number {
   return tables.reduce((largest, { size }) => Math.max(largest, size), 0)
 }
 
-/** Reads a table into `memory`, which must be large enough, or only the bytes from `start` to `end`. */
+/**
+ * Reads a table into `memory`, which must be large enough, or only the bytes from `start` to `end`.
+ */
 export async function readTable(
   directory: string,
   { number, size }: Pick<LiveTable, 'number' | 'size'>,

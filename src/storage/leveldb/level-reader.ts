@@ -63,8 +63,8 @@ const Resizable = ArrayBuffer as unknown as new (
 ) => ArrayBuffer & { resize(length: number): void }
 
 /**
- * A buffered read, or its read-ahead, could cache a page just as a direct write changes it. The next
- * start would then recover the outdated page.
+ * A buffered read, or its read-ahead, could cache a page just as a direct write changes it. The
+ * next start would then recover the outdated page.
  */
 async function readDirectly(path: string, start: number, end: number): Promise<Buffer> {
   const from = start - (start % PAGE_BYTES)

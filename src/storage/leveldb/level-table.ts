@@ -98,7 +98,9 @@ export interface TableFile {
   read(start: number, end: number): Promise<Buffer>
 }
 
-/** Adjacent blocks of a table, from `start` to `end` in its file. Their offsets count from `start`. */
+/**
+ * Adjacent blocks of a table, from `start` to `end` in its file. Their offsets count from `start`.
+ */
 export interface TablePart {
   readonly start: number
   end: number
@@ -106,8 +108,8 @@ export interface TablePart {
 }
 
 /**
- * Divides a table into parts of at most `partBytes`, or of one larger block. The index is verified again,
- * because a damaged one would hide entries.
+ * Divides a table into parts of at most `partBytes`, or of one larger block. The index is verified
+ * again, because a damaged one would hide entries.
  */
 export async function partsOf(file: TableFile, partBytes: number): Promise<TablePart[]> {
   const parts: TablePart[] = []
@@ -189,7 +191,8 @@ function entriesIn(table: Buffer, { offset, size }: BlockHandle): TableEntry[] {
   return entries
 }
 
-/* An entry that passes the end of its block is found there; no typed array is read out of bounds. */
+// An entry that passes the end of its block is found there, so no typed array is read out of
+// bounds.
 /* oxlint-disable typescript/no-non-null-assertion */
 
 /**

@@ -5,8 +5,8 @@
  *
  * The thread costs 8 MiB and 30 ms of CPU time, so a start does without it. Until it runs, a write
  * goes to the pool only if the pool has just answered a probe; a late answer starts the thread.
- * Without a thread (memory is too small, the system refuses one, or its file is missing), all writes
- * go to the pool.
+ * Without a thread (memory is too small, the system refuses one, or its file is missing), all
+ * writes go to the pool.
  *
  * Rejected: polling instead of sleeping during a write. One member gets 10% more puts, but p99
  * latency doubles and CPU time rises by 40%.

@@ -1,6 +1,6 @@
 /**
- * LevelDB starts a new manifest only when it opens a database, and gets cannot wait for that. In the
- * meantime they go to a stand-in: a second database with links to the same tables.
+ * LevelDB starts a new manifest only when it opens a database, and gets cannot wait for that. In
+ * the meantime they go to a stand-in: a second database with links to the same tables.
  *
  * The manifests grow with each checkpoint and table. A checkpoint opens both databases again once
  * they take 2 MiB, and twice as much as after the last time. `dbSize` counts neither them nor
@@ -15,7 +15,10 @@ import { manifestPath, readVersion } from './level-manifest.ts'
 import { newLevel, type LevelDatabase, type LevelOptions } from './level.ts'
 
 export interface ManifestRenewal {
-  /** A manifest is renewed at this size, unless that is less than twice its size after the last time. */
+  /**
+   * A manifest is renewed at this size, unless that is less than twice its size after the last
+   * time.
+   */
   readonly fromBytes: number
   manifestBytes(directory: string): Promise<number>
   /**
@@ -53,7 +56,10 @@ export const MANIFEST_RENEWAL: ManifestRenewal = {
   },
 }
 
-/** Links only the tables of the copied manifest: the stand-in could overwrite one with a later number. */
+/**
+ * Links only the tables of the copied manifest: the stand-in could overwrite one with a later
+ * number.
+ */
 async function linkTables(directory: string, folder: string): Promise<void> {
   await mkdir(folder, { mode: 0o700 })
   const name = basename(await manifestPath(directory))

@@ -108,7 +108,10 @@ export class TableLoader {
   }
 }
 
-/** Writes in one call. `writeFile` needs a turn for each 512 KiB, and gets none while a table is built. */
+/**
+ * Writes in one call. `writeFile` needs a turn for each 512 KiB, and gets none while a table is
+ * built.
+ */
 async function writeAndClose(file: FileHandle, content: Buffer): Promise<void> {
   try {
     for (let at = 0; at < content.length;) at += (await file.write(content, at)).bytesWritten

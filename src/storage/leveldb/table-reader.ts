@@ -1,7 +1,7 @@
 /**
- * Reads a database's tables for a scan, a megabyte at a time. A table may have 16 MiB, and a member may
- * run several scans beside its clients. For a large database, a worker thread reads the parts and verifies
- * their records, because checksums are a fifth of a restore's time.
+ * Reads a database's tables for a scan, a megabyte at a time. A table may have 16 MiB, and a member
+ * may run several scans beside its clients. For a large database, a worker thread reads the parts
+ * and verifies their records, because checksums are a fifth of a restore's time.
  *
  *     scan    ── part 2 ──►  thread: file → shared memory, checksums of its records
  *     part 1  ◄── verified ──┘
@@ -89,8 +89,9 @@ export class TableReader {
   }
 
   /**
-   * Reads the first of `parts`, or of the whole table. It never rejects, because nobody may await it: a
-   * failed read gives its error, and damage a DamageError whose message follows the table's name.
+   * Reads the first of `parts`, or of the whole table. It never rejects, because nobody may await
+   * it: a failed read gives its error, and damage a DamageError whose message follows the table's
+   * name.
    */
   read(table: LiveTable, parts?: readonly TablePart[]): Promise<ReadPart | Error> {
     const reading = this.#read(table, parts)

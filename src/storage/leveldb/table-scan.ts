@@ -9,7 +9,8 @@
  *     the newer entry is used                                ├────4────┤
  *
  * LevelDB may compact during the scan. If a table is gone, its entries are in others, so the scan
- * rereads the manifest and continues after the last key. A detached scan reads its own links instead.
+ * rereads the manifest and continues after the last key. A detached scan reads its own links
+ * instead.
  */
 
 import { DamageError } from '../failure.ts'

@@ -79,7 +79,9 @@ export async function auditTables(
   }
 }
 
-/** Verifies and frees the replaced tables now, beside a running audit. Describes the first damage. */
+/**
+ * Verifies and frees the replaced tables now, beside a running audit. Describes the first damage.
+ */
 export async function checkReplaced(directory: string): Promise<string | undefined> {
   const folder = uncheckedFolder(directory)
   const live = new Set(await readdir(directory))

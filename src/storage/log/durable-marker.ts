@@ -6,8 +6,8 @@
  *   0 magic 'QDM1'   4 CRC-32 of the rest   8 sequence (u64)   16 last index (u64)
  *   24 checksum of that block
  *
- * The thread that has synced a block writes the mark next, without a sync. Invariant: it may lag the
- * log after a power loss, but is never ahead of it.
+ * The thread that has synced a block writes the mark next, without a sync. Invariant: it may lag
+ * the log after a power loss, but is never ahead of it.
  */
 
 import { crc32 } from 'node:zlib'

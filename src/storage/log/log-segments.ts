@@ -162,7 +162,10 @@ export class LogSegments {
     }
   }
 
-  /** Gives up reading the entries up to `index`, and removes the part of the tail that has no others. */
+  /**
+   * Gives up reading the entries up to `index`, and removes the part of the tail that has no
+   * others.
+   */
   async dropTail(index: number): Promise<void> {
     this.index.dropUpTo(index)
     const needed = this.index.firstSegment?.number ?? Infinity

@@ -8,9 +8,9 @@
  * Invariant: open() either returns every entry whose append resolved, or fails. Exception: the
  * marker is not synced, so after a power loss, damage to the newest writes may go unnoticed.
  *
- * Compaction advances the anchor and moves the segments entirely before it to the tail. If there are
- * any, the anchor is synced first, because the old anchor needs their blocks. Otherwise it is not
- * synced: losing it in a crash only makes the log longer.
+ * Compaction advances the anchor and moves the segments entirely before it to the tail. If there
+ * are any, the anchor is synced first, because the old anchor needs their blocks. Otherwise it is
+ * not synced: losing it in a crash only makes the log longer.
  */
 
 import { join } from 'node:path'

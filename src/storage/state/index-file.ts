@@ -1,4 +1,6 @@
-/** The file of the saved key index. It is outdated once a record that it has as live is discarded. */
+/**
+ * The file of the saved key index. It is outdated once a record that it has as live is discarded.
+ */
 
 import { join } from 'node:path'
 

@@ -1,10 +1,12 @@
 /**
- * One open state database, with everything that describes it. Installing a snapshot replaces it whole.
+ * One open state database, with everything that describes it. Installing a snapshot replaces it
+ * whole.
  *
  * Records are written unsynced (record-flusher.ts), and a checkpoint makes all of them durable. The
- * checkpoint needs a barrier because LevelDB closes an old log file without fsync, so unsynced writes
- * can reach the disk out of order. compactRange switches to a new log file, then waits until the old
- * memtable is a synced table in the synced manifest. On an empty key range it does nothing else.
+ * checkpoint needs a barrier because LevelDB closes an old log file without fsync, so unsynced
+ * writes can reach the disk out of order. compactRange switches to a new log file, then waits until
+ * the old memtable is a synced table in the synced manifest. On an empty key range it does nothing
+ * else.
  *
  * Invariant: a checkpoint that open() returns has every record written before it was saved.
  */

@@ -1,6 +1,6 @@
 /**
- * Chooses the next run of neighbouring revision ranges to reclaim. Reclaiming rewrites the run's live
- * records, so it is best where most is dead.
+ * Chooses the next run of neighboring revision ranges to reclaim. Reclaiming rewrites the run's
+ * live records, so it is best where most is dead.
  */
 
 import type { RevisionRange, RevisionRanges } from './revision-ranges.ts'

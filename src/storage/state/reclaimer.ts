@@ -65,7 +65,7 @@ export class Reclaimer {
     return dueRun(ranges, scope === 'best') ?? (scope === 'due' ? undefined : oldestRun(ranges))
   }
 
-  /** Changes nothing if it is cancelled while it waits for reads. */
+  /** Changes nothing if it is canceled while it waits for reads. */
   async reclaim(ranges: RevisionRanges, run: RangeRun, isCancelled: () => boolean): Promise<void> {
     const { database, flusher, reads } = this.#ports
     const position = ranges.all.findIndex((range) => range === run[0])

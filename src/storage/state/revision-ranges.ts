@@ -117,7 +117,7 @@ export class RevisionRanges {
     range.heldRecords = held.count
   }
 
-  /** Joins neighbours that fit into one range, so that their number follows the store's size. */
+  /** Joins neighbors that fit into one range, so that their number follows the store's size. */
   joinSmall(): void {
     const joined: RevisionRange[] = []
     for (const range of this.#all) {

@@ -76,7 +76,7 @@ export class StateReads {
     return this.#open.has(kind)
   }
 
-  /** Runs `deletion` while no read is open. Returns false if it was cancelled before that. */
+  /** Runs `deletion` while no read is open. Returns false if it was canceled before that. */
   async between(deletion: () => Promise<void>, isCancelled: () => boolean): Promise<boolean> {
     while (!this.#open.isEmpty || this.#deleting !== undefined) {
       if (isCancelled()) return false
@@ -192,8 +192,9 @@ export class StateReads {
   }
 
   /**
-   * Moves the newest records into a table, and returns a scan of all tables. Returns undefined if the
-   * database has no table files, or the disk no room for another: a failed write would be fatal.
+   * Moves the newest records into a table, and returns a scan of all tables. Returns undefined if
+   * the database has no table files, or the disk no room for another: a failed write would be
+   * fatal.
    */
   async #fixedScan(): Promise<TableScan | undefined> {
     const { directory, flusher, diskSpace } = this.#source
@@ -228,7 +229,9 @@ export class StateReads {
     return view
   }
 
-  /** A record's checksum cannot show that damage has hidden it, but the count of all records does. */
+  /**
+   * A record's checksum cannot show that damage has hidden it, but the count of all records does.
+   */
   #countCheck(): CheckCount {
     const { recordsInUse, onDamage } = this.#source
     const expected = recordsInUse()

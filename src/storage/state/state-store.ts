@@ -1,6 +1,6 @@
 /**
- * The state store on LevelDB. This file opens, replaces and closes it. The records and checkpoints of
- * the open database are in live-state.ts.
+ * The state store on LevelDB. This file opens, replaces and closes it. The records and checkpoints
+ * of the open database are in live-state.ts.
  */
 
 import type { BackendRecord } from '../../base/ports.ts'

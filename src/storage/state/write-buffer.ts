@@ -19,8 +19,8 @@ export class PendingWrite {
 }
 
 /**
- * The map is rebuilt once this many times its size has passed through it. A Map that grows and shrinks
- * keeps its old entries alive until a full GC (see base/number-map.ts).
+ * The map is rebuilt once this many times its size has passed through it. A Map that grows and
+ * shrinks keeps its old entries alive until a full GC (see base/number-map.ts).
  */
 const MAP_TURNOVER = 4
 

@@ -15,7 +15,9 @@ const BILLION = 1_000_000_000
 const idWith = (by: number): string => String(by).padStart(16, '0')
 const FIRST = idWith(BILLION)
 
-/** The repository has revision 1, and the note of one restore, of which `started` members have run. */
+/**
+ * The repository has revision 1, and the note of one restore, of which `started` members have run.
+ */
 async function bumpOf(
   size: number,
   started: number,

@@ -1,7 +1,7 @@
 /**
- * Drops the packets that open a connection, so that `connect` stays pending. A proxy cannot do that,
- * because the kernel accepts for it. But Linux drops them while a listener's queue is full, and
- * that needs neither root nor a firewall.
+ * Drops the packets that open a connection, so that `connect` stays pending. A proxy cannot do
+ * that, because the kernel accepts for it. But Linux drops them while a listener's queue is full,
+ * and that needs neither root nor a firewall.
  */
 
 import { once } from 'node:events'
@@ -38,7 +38,9 @@ export async function openBlackHole(address: ListenAddress): Promise<Undo> {
   }
 }
 
-/** Replaces a listener with a black hole. After the undo, pending connections reach the listener. */
+/**
+ * Replaces a listener with a black hole. After the undo, pending connections reach the listener.
+ */
 export async function swallowConnects(server: Server, address: ListenAddress): Promise<Undo> {
   server.close()
   const closeHole = await openBlackHole(address)

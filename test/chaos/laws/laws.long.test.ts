@@ -1,4 +1,7 @@
-/** Chaos runs with subjects: the other faults of the edge, and the controls that must break the laws. */
+/**
+ * Chaos runs with subjects: the other faults of the edge, and the controls that must break the
+ * laws.
+ */
 
 import { describe, expect, it } from 'vitest'
 import { sentences } from '../keep.ts'

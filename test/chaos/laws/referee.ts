@@ -20,7 +20,9 @@ export interface RefereeOptions {
 
 /** The chance that a subject is told to end during the faults, and not after the repair. */
 const ENDS_EARLY = 0.25
-/** More writes than can be in flight, so that a subject has to get one that began after the demand. */
+/**
+ * More writes than can be in flight, so that a subject has to get one that began after the demand.
+ */
 const NEW_REVISIONS = 100
 
 export class Referee {
@@ -44,7 +46,9 @@ export class Referee {
     await this.#demand('before the fault', this.#dutiesToSubjects(0), PATIENCE_MS)
   }
 
-  /** Starts one more program, demands service once the faults have `lasted`, and ends some subjects. */
+  /**
+   * Starts one more program, demands service once the faults have `lasted`, and ends some subjects.
+   */
   async duringFaults(applied: readonly AppliedFault[], lasted: Promise<void>): Promise<void> {
     const { subjects } = this.#site
     const leavers = subjects.active.filter(() => this.#draws.chance(ENDS_EARLY))

@@ -19,7 +19,9 @@ export interface DamagedFile {
  */
 const UNUSED_FILES = /\/(LOCK|LOG|LOG\.old|links\/[^/]+|README|quorate\.wal)$/
 
-/** The errors for a damaged file. A flipped bit can turn the format's number into another version's. */
+/**
+ * The errors for a damaged file. A flipped bit can turn the format's number into another version's.
+ */
 export const DAMAGE_ERROR = /(is|are) (corrupt|missing)|belongs to another version/
 
 /** Picks a random file, and flips a bit in it, truncates it, or removes it. */

@@ -170,7 +170,9 @@ const diskFullAtStart: Fault = {
   },
 }
 
-/** The load may use up the rest, so the member may exit. But a backup is a read, and needs no room. */
+/**
+ * The load may use up the rest, so the member may exit. But a backup is a read, and needs no room.
+ */
 const diskNearlyFull: Fault = {
   name: 'disk-nearly-full',
   about: 'a member has less room than its keys take, and a snapshot is saved to another disk',

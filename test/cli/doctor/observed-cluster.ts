@@ -1,4 +1,6 @@
-/** Three members with TLS, and the three judges of their health: doctor, the console and the alerts. */
+/**
+ * Three members with TLS, and the three judges of their health: doctor, the console and the alerts.
+ */
 
 import { once } from 'node:events'
 import { request } from 'node:https'

@@ -1,4 +1,6 @@
-/** The planted causes that take a minute, or need an idle machine. See planted-causes.slow.test.ts. */
+/**
+ * The planted causes that take a minute, or need an idle machine. See planted-causes.slow.test.ts.
+ */
 
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, symlinkSync } from 'node:fs'

@@ -1,6 +1,6 @@
 /**
- * Plants one cause at a time in a real cluster. Doctor, the console and the alerts must report it and
- * nothing else, until doctor's advice is followed. The slower cases are in the long tier.
+ * Plants one cause at a time in a real cluster. Doctor, the console and the alerts must report it
+ * and nothing else, until doctor's advice is followed. The slower cases are in the long tier.
  */
 
 import { execFileSync } from 'node:child_process'

@@ -40,7 +40,9 @@ export const QUORATE = [
   process.execPath,
   join(import.meta.dirname, '../../../dist/server/index.js'),
 ]
-/** Only advertised. It is the same in every run, so the member's ID and the cluster's ID are too. */
+/**
+ * Only advertised. It is the same in every run, so the member's ID and the cluster's ID are too.
+ */
 const PEER_URL = 'http://127.0.0.1:2380'
 /** These calls need a shell or a process of their own. */
 const NEEDS_PROCESS = /\$'|^(lock|watch) .*-- |^lock \S+ \w/

@@ -237,7 +237,7 @@ for (const { name, needs, start } of SERVERS) {
       ['/tenant/', '/tenant0'],
       [Buffer.of(0xf0, 0xff), Buffer.of(0xf1)],
       [Buffer.of(0xff), Buffer.of(0xfe, 0xff)],
-    ])('derives and empties the namespace %j on one connection', async (prefix, neighbour) => {
+    ])('derives and empties the namespace %j on one connection', async (prefix, neighbor) => {
       using relay = await TcpRelay.start(endpoints)
       const db = await open({ endpoints: relay.address })
       const { connections } = relay

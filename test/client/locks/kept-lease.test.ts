@@ -103,7 +103,7 @@ test.each([
   expect(() => signal.throwIfAborted()).toThrow(reason)
 })
 
-test('the real clock rings a due alarm, but not one that is months away or cancelled', async () => {
+test('the real clock rings a due alarm, but not one that is months away or canceled', async () => {
   const rung: string[] = []
   const nowMs = MONOTONIC_CLOCK.nowMs()
   const cancelFar = MONOTONIC_CLOCK.at(nowMs + 2 ** 33, () => rung.push('far'))

@@ -129,7 +129,7 @@ test('services lists the current instances, and removed ones that have not retur
   for (const { time } of [...answer.instances, ...answer.removed]) expect(time).toBeGreaterThan(0)
 })
 
-test('services of another data centre include their copied check results', async () => {
+test('services of another data center include their copied check results', async () => {
   const check = { status: 'passing', output: 'it serves', since: '2026-01-31T12:00:00.000Z' }
   const valueOf = (said?: object): string =>
     JSON.stringify({ host: '10.2.0.1', port: 80, check: said })

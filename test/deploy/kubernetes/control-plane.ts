@@ -1,4 +1,7 @@
-/** Kubernetes's own API server, controllers, scheduler and kube-proxy, with etcd and CoreDNS, in a sandbox. */
+/**
+ * Kubernetes's own API server, controllers, scheduler and kube-proxy, with etcd and CoreDNS, in a
+ * sandbox.
+ */
 
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -19,7 +22,10 @@ import { Sandbox } from './sandbox.ts'
 export const NODE = 'only'
 export const NODE_ADDRESS = '10.1.0.1'
 const DNS_CACHE_SECONDS = 30
-/** Only a Unix socket reaches into the sandbox. `kubectl proxy` cuts off responses on a busy machine. */
+/**
+ * Only a Unix socket reaches into the sandbox. `kubectl proxy` cuts off responses on a busy
+ * machine.
+ */
 const RELAY = `net
   .createServer((near) => stream.pipeline(near, net.connect(process.argv[2], '127.0.0.1'), near, () => {}))
   .listen(process.argv[1], () => console.log('listening'))`

@@ -1,6 +1,6 @@
 /**
- * Builds a checkout's Dockerfile with buildah, and caches the result. In place of the base image, it
- * uses the Node that runs the tests, and a few of this machine's programs.
+ * Builds a checkout's Dockerfile with buildah, and caches the result. In place of the base image,
+ * it uses the Node that runs the tests, and a few of this machine's programs.
  */
 
 import { execFileSync } from 'node:child_process'

@@ -197,7 +197,8 @@ export class Installation {
   async commonData(): Promise<string> {
     await this.rolledOut()
     const pods = await this.members()
-    // A busy machine may cause an election. A put that times out and is applied late changes no value.
+    // A busy machine may cause an election. A put that times out and is applied late changes no
+    // value.
     const inEach = (ask: (pod: string) => string[]) =>
       Promise.all(
         pods.map((pod) =>

@@ -1,4 +1,6 @@
-/** The clients of a release with TLS and users: an application, the chart's own pods, and a standby. */
+/**
+ * The clients of a release with TLS and users: an application, the chart's own pods, and a standby.
+ */
 
 import { expect, it } from 'vitest'
 import { PATIENT_FLAGS } from '../../support/patience.ts'
@@ -23,7 +25,10 @@ async function install(shop: Installation, values: object): Promise<Secrets> {
 const podsOf = (shop: Installation, part: string) =>
   shop.workers.filter(({ pod }) => pod.metadata.name.startsWith(`quorate-${part}-`))
 
-/** Runs a command in the backup's pod, which has the client certificate, but without that pod's login. */
+/**
+ * Runs a command in the backup's pod, which has the client certificate, but without that pod's
+ * login.
+ */
 function client(shop: Installation, endpoint: string, ...args: string[]): Promise<string> {
   const env = [
     'env',

@@ -15,7 +15,10 @@ export const PRODUCTION = {
   ...IMAGE,
 }
 
-/** Runs a script in a folder that has `deploy`. `kubectl exec` is a stand-in, because it needs a kubelet. */
+/**
+ * Runs a script in a folder that has `deploy`. `kubectl exec` is a stand-in, because it needs a
+ * kubelet.
+ */
 export function shell(
   { plane, namespace }: Installation,
   script: string,
@@ -69,7 +72,10 @@ export async function inMaintenance(
   await shop.replacing(pods, () => shell(shop, stepsOf('Maintenance mode', 'maintenance=false')))
 }
 
-/** Returns the values of docs/production.md, and creates what they refer to. Root's password is "one". */
+/**
+ * Returns the values of docs/production.md, and creates what they refer to. Root's password is
+ * "one".
+ */
 export async function prepareProduction(shop: Installation): Promise<object> {
   await shop.issueCertificates(PRODUCTION)
   await shop.createSecrets({ passwords: { root: 'one', app: 'two' } })

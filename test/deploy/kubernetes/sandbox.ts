@@ -1,4 +1,6 @@
-/** A network and a set of mounts of its own. It has no route to the machine, and dies with the test. */
+/**
+ * A network and a set of mounts of its own. It has no route to the machine, and dies with the test.
+ */
 
 import { Child } from '../../support/processes/child-process.ts'
 

@@ -12,7 +12,9 @@ const CURL = ['curl', '--silent', '--fail', '--connect-timeout', '0.3', '--max-t
 
 let keyCount = 0
 
-/** Runs `chore` and its rollout. Writes must not pause for long, and must end up on every member. */
+/**
+ * Runs `chore` and its rollout. Writes must not pause for long, and must end up on every member.
+ */
 export async function expectUnnoticed(
   shop: Installation,
   name: string,

@@ -1,4 +1,6 @@
-/** Single keys, leases and watches in memory, behind clients whose calls a test can fail or delay. */
+/**
+ * Single keys, leases and watches in memory, behind clients whose calls a test can fail or delay.
+ */
 
 import type { Key } from '../../../src/base/key.ts'
 import { CallError } from '../../../src/client/client-call.ts'

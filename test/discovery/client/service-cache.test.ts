@@ -38,7 +38,7 @@ test.each([1, 3])('recovers in a new cluster that has had %i writes', async (wri
   expect(await next(cache.recover())).toEqual(['removed 1', 'added 2'])
 })
 
-test('aligns its scopes after a revision that changes two data centres', async () => {
+test('aligns its scopes after a revision that changes two data centers', async () => {
   await using server = await startServer()
   const { endpoints } = server
   const db = await open({ endpoints })

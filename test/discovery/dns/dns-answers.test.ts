@@ -324,7 +324,7 @@ describe('records', () => {
   })
 })
 
-describe('other data centres', () => {
+describe('other data centers', () => {
   /** The position key of an import, as it is written there. */
   async function putPositionKey(
     name: string,
@@ -341,7 +341,7 @@ describe('other data centres', () => {
     await call('KV.Put', { key: Buffer.from(`quorate/services/${path}`), value })
   }
 
-  test('another data centre answers for a name whose instances are all disabled', async () => {
+  test('another data center answers for a name whose instances are all disabled', async () => {
     await putPositionKey('far', wallMs, 80)
     await put('local/skydns/off/1', '{"host":"10.0.3.1"}')
     await copy('far/local/skydns/off/1', '10.9.3.1')

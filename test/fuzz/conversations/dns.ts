@@ -1,4 +1,7 @@
-/** DNS conversations: questions of every type, with odd flags and options, by datagram and pipelined. */
+/**
+ * DNS conversations: questions of every type, with odd flags and options, by datagram and
+ * pipelined.
+ */
 
 import { encode, type Packet } from 'dns-packet'
 import fc from 'fast-check'

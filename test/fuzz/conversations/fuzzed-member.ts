@@ -14,7 +14,9 @@ export interface MemberIds {
   readonly memberId: string
 }
 
-/** `busy` changes all the time. `large` exceeds a flow-control window, and a socket's first buffer. */
+/**
+ * `busy` changes all the time. `large` exceeds a flow-control window, and a socket's first buffer.
+ */
 export const KEYS = {
   busy: Buffer.from('busy'),
   large: Buffer.from('large'),
@@ -81,7 +83,9 @@ export class FuzzedMember {
     return { clusterId: hexId(header.cluster_id), memberId: hexId(header.member_id) }
   }
 
-  /** Gives watchers an event. The round trip also lets the member read what a client has just sent. */
+  /**
+   * Gives watchers an event. The round trip also lets the member read what a client has just sent.
+   */
   async write(): Promise<void> {
     await this.#client.ok('KV.Put', { key: KEYS.busy, value: Buffer.alloc(100) })
   }

@@ -203,7 +203,9 @@ export function conversations(
     .map(({ steps, halfCloses }) => ({ halfCloses, steps: steps.map(startingWithMethod) }))
 }
 
-/** A port tells protocols apart by the first byte, so no empty line may precede the first request. */
+/**
+ * A port tells protocols apart by the first byte, so no empty line may precede the first request.
+ */
 function startingWithMethod(step: Step, index: number): Step {
   const { request } = step
   return index > 0 ? step : { ...step, request: { ...request, head: request.head.trimStart() } }

@@ -1,4 +1,7 @@
-/** HTTP/2 conversations: the frames of gRPC calls and plain requests, interleaved with control frames. */
+/**
+ * HTTP/2 conversations: the frames of gRPC calls and plain requests, interleaved with control
+ * frames.
+ */
 
 import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'

@@ -1,4 +1,7 @@
-/** Sends valid but oddly mixed conversations to each listener of a real member. See docs/development/fuzzing.md. */
+/**
+ * Sends valid but oddly mixed conversations to each listener of a real member. See
+ * docs/development/fuzzing.md.
+ */
 
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -52,7 +55,8 @@ describe.each(Object.entries(GENERATORS))('a member with the %s engine', (engine
         answeredCount += received.filter((bytes) => bytes > 0).length
         expect(await member.metric('quorate_connection_exceptions_total')).toBe(0)
       })
-      // After a failure, the member has exited or its counter has moved, so shrinking would mislead.
+      // After a failure, the member has exited or its counter has moved, so shrinking would
+      // mislead.
       const {
         failed,
         seed,

@@ -1,6 +1,6 @@
 /**
- * Conversations on the peer port: hellos of every kind, calls, probes, and clients at the wrong port.
- * They hold no Raft messages, because Raft trusts its peers to follow the algorithm.
+ * Conversations on the peer port: hellos of every kind, calls, probes, and clients at the wrong
+ * port. They hold no Raft messages, because Raft trusts its peers to follow the algorithm.
  */
 
 import fc from 'fast-check'

@@ -1,4 +1,7 @@
-/** WebSocket conversations: requests in text, binary and fragmented messages, between control frames. */
+/**
+ * WebSocket conversations: requests in text, binary and fragmented messages, between control
+ * frames.
+ */
 
 import fc from 'fast-check'
 import { STREAM_CALLS } from './api-calls.ts'

@@ -56,7 +56,7 @@ function questionDecoder(): Decoder {
   }
 }
 
-/** Whatever a key's value is, queries for its name and for a neighbouring name are answered. */
+/** Whatever a key's value is, queries for its name and for a neighboring name are answered. */
 function entryDecoder(): Decoder {
   const questions = TYPES.map((type) =>
     encode({ id: 1, questions: [{ name: 'a.skydns.local', type }] }),

@@ -37,7 +37,8 @@ const ODD_NUMBERS = [0n, -1n, -2n, 9_000_000_000n, 9_000_000_001n, 2n ** 64n - 1
 const ODD_ENUMS = [-1n, 5n, 99n, 2n ** 31n - 1n, -(2n ** 31n)]
 const ODD_TEXTS = [
   ...['', '\0', '\0\0', ' ', '\n', '/', '"\\', '%s%zz', 'a,b', '__proto__', 'constructor'],
-  // Valid UTF-8: a byte order mark, the replacement character, an emoji, a letter above the surrogates.
+  // Valid UTF-8: a byte order mark, the replacement character, an emoji, a letter above the
+  // surrogates.
   ...['\xef\xbb\xbfa', '\xef\xbf\xbd', '\xf0\x9f\x98\x80', '\xef\xbd\x81'],
   // Invalid UTF-8, the last one a lone surrogate.
   ...['\xff\xff', '\xc3', '\xed\xa0\x80'],

@@ -128,8 +128,8 @@ export class Batch {
   }
 
   /**
-   * Starts added members and stops removed ones. A second voter is removed once it runs: later calls could
-   * take the quorum away with it, as they can in etcd.
+   * Starts added members and stops removed ones. A second voter is removed once it runs: later
+   * calls could take the quorum away with it, as they can in etcd.
    */
   async #followMembers(): Promise<void> {
     const members: Answer[] = (await this.client.ok('Cluster.MemberList'))['members']

@@ -1,4 +1,7 @@
-/** After a batch, the state can be shown, saved, loaded, compacted, backed up and sent, and stays the same. */
+/**
+ * After a batch, the state can be shown, saved, loaded, compacted, backed up and sent, and stays
+ * the same.
+ */
 
 import { deepStrictEqual, fail, ok } from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -48,7 +51,10 @@ async function show({ client, server }: Running): Promise<void> {
   await client.get('/health').ended
 }
 
-/** A member that is named in a CORRUPT alarm serves again after the alarm is disarmed and it restarts. */
+/**
+ * A member that is named in a CORRUPT alarm serves again after the alarm is disarmed and it
+ * restarts.
+ */
 async function restart(batch: Batch, crashes: boolean): Promise<void> {
   const { client, disks } = batch
   const { alarms } = await client.ok('Maintenance.Alarm', { alarm: AlarmType.CORRUPT })
@@ -61,7 +67,7 @@ async function restart(batch: Batch, crashes: boolean): Promise<void> {
     void batch.founder.stop()
   } else await batch.founder.stop()
   batch.founder = await batch.members.start(await disks.open())
-  // Cancelled locks delete their keys in the background, so there may be later revisions.
+  // Canceled locks delete their keys in the background, so there may be later revisions.
   const after = await summaryOf(batch.client, before['hash_revision'])
   deepStrictEqual(after, before, 'the restart changed the state')
 }

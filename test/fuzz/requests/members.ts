@@ -42,7 +42,10 @@ export class Members {
     this.#logger = logger
   }
 
-  /** Resolves when the member has caught up. `origin` is for empty storage; the default founds a cluster. */
+  /**
+   * Resolves when the member has caught up. `origin` is for empty storage; the default founds a
+   * cluster.
+   */
   async start(storage: OpenedStorage, origin?: Origin): Promise<Running> {
     const server = await bootServer(
       storage,

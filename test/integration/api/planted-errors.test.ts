@@ -1,4 +1,7 @@
-/** An exception costs a real member one connection, unless it may have left shared state half changed. */
+/**
+ * An exception costs a real member one connection, unless it may have left shared state half
+ * changed.
+ */
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'

@@ -280,7 +280,7 @@ describe('the etcd3 client', () => {
   beforeAll(() => void (etcd3 = new Etcd3({ hosts: node.clientUrl })))
   afterAll(() => etcd3.close())
 
-  it('a prefix watcher receives puts and deletes with previous values until it is cancelled', async () => {
+  it('a prefix watcher receives puts and deletes with previous values until it is canceled', async () => {
     const watcher = await etcd3.watch().prefix('e3/').withPreviousKV().create()
     const received: string[] = []
     const done = new Promise<void>((resolve) => {

@@ -109,7 +109,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       await watcher.cancel()
     })
 
-    it('a cancelled watcher receives nothing more, while the others continue', async () => {
+    it('a canceled watcher receives nothing more, while the others continue', async () => {
       const [cancelled, kept] = await Promise.all([
         client.watch().key('w4').create(),
         client.watch().key('w4').create(),

@@ -107,7 +107,9 @@ it(
     let acquisitions = 0
     let repeats = 0
 
-    /** Odd leases use JSON. Repeats the call until it succeeds, at another member after a failure. */
+    /**
+     * Odd leases use JSON. Repeats the call until it succeeds, at another member after a failure.
+     */
     function callerFor(lease: number): (method: string, request: Message) => Promise<Message> {
       let member = cluster.member(lease % 3)
       return async (method, request) => {

@@ -252,7 +252,7 @@ class Side {
 
   /** The responses on each stream so far. */
   get said(): Message[][] {
-    return this.#said.map((messages) => normalise(messages))
+    return this.#said.map((messages) => normalize(messages))
   }
 
   get quietMs(): number {
@@ -346,7 +346,7 @@ function requestOf(step: Step, revision: number): [method: string, request: Mess
 }
 
 /** Groups responses by watch, in order. Revisions stay, since both sides create the same ones. */
-function normalise(messages: readonly Message[]): Message[] {
+function normalize(messages: readonly Message[]): Message[] {
   const byWatch = new Map<string, Message[]>()
   for (const message of messages) {
     const { header, events, watch_id: id, ...rest } = message

@@ -1,4 +1,6 @@
-/** A disabled instance leaves every list of healthy instances, and stays out until it is enabled. */
+/**
+ * A disabled instance leaves every list of healthy instances, and stays out until it is enabled.
+ */
 
 import { Resolver } from 'node:dns/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -41,7 +43,9 @@ async function register(name: string, port: number, more = {}) {
   return registered
 }
 
-/** Its first check passes, because a program gets some seconds to start before it counts as failing. */
+/**
+ * Its first check passes, because a program gets some seconds to start before it counts as failing.
+ */
 async function registerFailing(name: string, port: number): Promise<{ isWell: boolean }> {
   const health = { isWell: true }
   const check = (): void => {

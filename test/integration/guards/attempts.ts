@@ -45,8 +45,8 @@ export function showing({ cert, key }: Identity): string[] {
 let lastSource = 1
 
 /**
- * Dials a member's peer port and resolves with the reason that the member logs for rejecting it. Each
- * call comes from another loopback address, because the log limits warnings per address.
+ * Dials a member's peer port and resolves with the reason that the member logs for rejecting it.
+ * Each call comes from another loopback address, because the log limits warnings per address.
  */
 export async function dialIn(member: RunningServer, ...words: readonly string[]): Promise<string> {
   const source = `127.0.0.${++lastSource}`

@@ -1,6 +1,6 @@
 /**
- * Runs the commands of docs/backup.md and docs/migration.md as written. Each test maps the addresses
- * to its own loopback addresses, and the ports to free ones.
+ * Runs the commands of docs/backup.md and docs/migration.md as written. Each test maps the
+ * addresses to its own loopback addresses, and the ports to free ones.
  */
 
 import { readdirSync, renameSync } from 'node:fs'

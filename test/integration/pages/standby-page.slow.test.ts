@@ -1,4 +1,6 @@
-/** Runs the commands of docs/standby.md, and those for a standby in docs/migration.md, as written. */
+/**
+ * Runs the commands of docs/standby.md, and those for a standby in docs/migration.md, as written.
+ */
 
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { sectionOf } from '../../docs/pages.ts'

@@ -1,5 +1,5 @@
 /**
- * Covers the behaviour of etcd's end-to-end tests that wait for etcd's own log lines, which
+ * Covers the behavior of etcd's end-to-end tests that wait for etcd's own log lines, which
  * cannot pass here (see test/prove/etcd/excuses.ts). The certificate cases are in guards/.
  */
 

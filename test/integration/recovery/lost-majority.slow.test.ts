@@ -1,4 +1,6 @@
-/** A cluster with users has lost its majority, so nobody can log in. Each tool says who is missing. */
+/**
+ * A cluster with users has lost its majority, so nobody can log in. Each tool says who is missing.
+ */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { runInProcess } from '../../cli/in-process.ts'

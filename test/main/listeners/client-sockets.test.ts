@@ -11,7 +11,9 @@ import { startServer } from '../../../src/embed.ts'
 import { KeepAlivePacer } from '../../../src/rpc/keep-alive-pacer.ts'
 import { freePort } from '../../support/processes/free-port.ts'
 
-/** Returns the seconds until the next keep-alive probe, for both ends of the connections to `url`. */
+/**
+ * Returns the seconds until the next keep-alive probe, for both ends of the connections to `url`.
+ */
 function probeSeconds(url: string): number[] {
   const port = Number(new URL(url).port).toString(16).toUpperCase().padStart(4, '0')
   return readFileSync('/proc/net/tcp', 'utf8')

@@ -1,4 +1,6 @@
-/** A process ends although one of its threads hangs. A FIFO blocks it as a dead NFS server would. */
+/**
+ * A process ends although one of its threads hangs. A FIFO blocks it as a dead NFS server would.
+ */
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'

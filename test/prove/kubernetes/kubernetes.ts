@@ -78,7 +78,9 @@ async function* runTests({ only, folder }: Options): AsyncIterable<Result> {
   }
 }
 
-/** Returns undefined unless etcd passes. A failure is not cached: the machine may have been busy. */
+/**
+ * Returns undefined unless etcd passes. A failure is not cached: the machine may have been busy.
+ */
 async function passListOfEtcd(one: KubernetesTest, log: string): Promise<string[] | undefined> {
   const file = join(builtSuite(one.suite), `etcd-${ETCD_RELEASE}-${one.test}.txt`)
   if (existsSync(file)) return readFileSync(file, 'utf8').split('\n')

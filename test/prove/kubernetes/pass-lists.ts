@@ -3,7 +3,9 @@
 import { goResults } from '../go-tests.ts'
 import type { Result } from '../proof.ts'
 
-/** Kubernetes logs this if goroutines outlive the test, after Go has reported the test as passed. */
+/**
+ * Kubernetes logs this if goroutines outlive the test, after Go has reported the test as passed.
+ */
 const LEAK = 'EtcdMain goroutine check'
 const NAMES_SHOWN = 5
 

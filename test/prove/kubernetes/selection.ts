@@ -57,7 +57,9 @@ export interface KubernetesTest {
   readonly test: string
 }
 
-/** Returns the default tests, or all tests of their packages whose `PACKAGE/TEST` matches `only`. */
+/**
+ * Returns the default tests, or all tests of their packages whose `PACKAGE/TEST` matches `only`.
+ */
 export function selectTests(only: RegExp | undefined): KubernetesTest[] {
   const root = join(kubernetesSources(), 'test/integration')
   return Object.entries(DEFAULT_TESTS).flatMap(([suite, defaults]) => {

@@ -39,6 +39,6 @@ test('an error of TLC or an empty trace decides nothing', () => {
   expect([...failed, ...empty].map(({ type }) => type)).toEqual(['undecided', 'undecided'])
 })
 
-test('every mutant of the proof is in the catalogue', () => {
+test('every mutant of the proof is in the catalog', () => {
   expect(MUTANTS.map(({ name }) => name)).toEqual(expect.arrayContaining(RULE_BREAKERS))
 })

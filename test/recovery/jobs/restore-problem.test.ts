@@ -8,7 +8,10 @@ import { MemoryStore } from '../../backup/memory-store.ts'
 
 const clusterId = '00000000000000c1'
 
-/** Member `a` leads, and all `members` without a report share a repository that has its newest state. */
+/**
+ * Member `a` leads, and all `members` without a report share a repository that has its newest
+ * state.
+ */
 async function problemOf(members: string[], listed: string[], reports = new Map(), saved = 5) {
   const notes = members.map((name) => ({ clusterId, name, members, appliedIndex: 1 }))
   const newest = { kind: 'saved', plan: { clusterId, revision: 5, timeline: 1 } }

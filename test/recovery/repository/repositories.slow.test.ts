@@ -1,4 +1,7 @@
-/** A repository's id and owner, with real processes. The tests mostly wait, so they run side by side. */
+/**
+ * A repository's id and owner, with real processes. The tests mostly wait, so they run side by
+ * side.
+ */
 
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,6 @@
-/** A leader's checks of its repository, with the calls of a member whose proposals apply at once. */
+/**
+ * A leader's checks of its repository, with the calls of a member whose proposals apply at once.
+ */
 
 import { expect, test } from 'vitest'
 import { readNotes, writeNote } from '../../../src/backup/ownership/member-notes.ts'

@@ -1,4 +1,6 @@
-/** A cluster keeps its repository across restarts. The tests mostly wait, so they run side by side. */
+/**
+ * A cluster keeps its repository across restarts. The tests mostly wait, so they run side by side.
+ */
 
 import { cpSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'

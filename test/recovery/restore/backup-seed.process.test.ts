@@ -190,7 +190,10 @@ test('a new standby may follow over the backup of a standby or a fenced source, 
   expect(await refusalOver({})).toContain('may have accepted writes')
 })
 
-/** Returns a repository of member a with a snapshot, and a log file for each of the revisions 2 to 4. */
+/**
+ * Returns a repository of member a with a snapshot, and a log file for each of the revisions 2 to
+ * 4.
+ */
 async function loggedRepository(
   contents: Contents = {},
 ): Promise<[repository: string, files: string[]]> {

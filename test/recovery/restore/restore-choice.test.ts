@@ -29,7 +29,10 @@ function backup(revision: number, more: Partial<BackupOffer> = {}): BackupOffer 
   }
 }
 
-/** Each member has a folder of its own. Returns the chosen member, or the doubt about its repository. */
+/**
+ * Each member has a folder of its own. Returns the chosen member, or the doubt about its
+ * repository.
+ */
 function outcome(byName: Record<string, Offer>, moreNotes: MemberNote[] = []): unknown {
   const offers = new Map(Object.entries(byName))
   const name = chooseMember(offers)

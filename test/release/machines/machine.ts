@@ -1,4 +1,7 @@
-/** A Debian machine in systemd-nspawn. Number N has the address 10.0.0.N, and a second disk at /mnt/ssd. */
+/**
+ * A Debian machine in systemd-nspawn. Number N has the address 10.0.0.N, and a second disk at
+ * /mnt/ssd.
+ */
 
 import { PATIENCE_MS, PATIENT_TIMEOUTS } from '../../support/patience.ts'
 import type { Child } from '../../support/processes/child-process.ts'
@@ -23,7 +26,10 @@ exec systemd-nspawn --boot --machine=n$1 --directory=/run/n$1/root --network-nam
   --bind=/run/shared:/mnt/shared --bind=/run/n$1/ssd:/mnt/ssd --bind=/dev/fuse --keep-unit --register=no \
   --console=read-only --link-journal=no --resolv-conf=off --timezone=off --settings=no`
 
-/** Fails until systemd runs. Before that, the child of systemd-nspawn may still see the host's files. */
+/**
+ * Fails until systemd runs. Before that, the child of systemd-nspawn may still see the host's
+ * files.
+ */
 const FIND_INIT = 'init=$(pgrep --exact --parent "$(cat /run/n$1/pid)" systemd)'
 const ENTER = `${FIND_INIT}; shift; exec nsenter --target=$init --all --root "$@"`
 
@@ -65,7 +71,10 @@ export class Machine {
     await this.#container?.waitForExit()
   }
 
-  /** Runs a script as `ann` in her home folder. Returns its output, or throws with the journal's end. */
+  /**
+   * Runs a script as `ann` in her home folder. Returns its output, or throws with the journal's
+   * end.
+   */
   run(script: string): Promise<string> {
     return this.#withJournal(this.#run(script))
   }

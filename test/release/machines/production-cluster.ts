@@ -10,7 +10,9 @@ import { writeDuring } from './steady-writer.ts'
 
 const ENDPOINTS = [1, 2, 3].map((number) => `https://10.0.0.${number}:2379`)
 
-/** While this file exists, a mount of the backup's folder waits, as NFS does with the option `bg`. */
+/**
+ * While this file exists, a mount of the backup's folder waits, as NFS does with the option `bg`.
+ */
 export const FILE_SERVER_DOWN = '/mnt/shared/file-server-down'
 
 /** A container cannot mount NFS, so a bind mount replaces step 1. */

@@ -1,6 +1,6 @@
 /**
- * A network without a route out, for machines that run systemd. Its mounts, files and processes live
- * in namespaces of their own, and vanish with the site or with the test's process.
+ * A network without a route out, for machines that run systemd. Its mounts, files and processes
+ * live in namespaces of their own, and vanish with the site or with the test's process.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -18,7 +18,10 @@ export const SITE_NEEDS = [
   need(PACKED_NODE.unfit === undefined, 'every Node in PATH needs libnode'),
 ]
 
-/** Takes the root file system, then pairs of a name and a folder. Ends with a line of input, or none. */
+/**
+ * Takes the root file system, then pairs of a name and a folder. Ends with a line of input, or
+ * none.
+ */
 const SET_UP = String.raw`
 read -r pid _ < /proc/self/stat
 mount -t proc proc /proc

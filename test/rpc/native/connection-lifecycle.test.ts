@@ -197,7 +197,7 @@ test("a call's deadline is cleared however the call ends", () => {
   expect(deadlines.count).toBe(0)
 })
 
-test("a closed connection's calls are cancelled in slices, and send nothing meanwhile", async () => {
+test("a closed connection's calls are canceled in slices, and send nothing meanwhile", async () => {
   let nowMs = 0
   const { socket, connection, deadlines, fireTimer } = connect(() => nowMs)
   socket.receive(PREFACE, settings())

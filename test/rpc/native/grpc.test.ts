@@ -297,7 +297,7 @@ describe('the end of a call', () => {
     })
   })
 
-  test('the response to a cancelled call is discarded', async () => {
+  test('the response to a canceled call is discarded', async () => {
     const client = await start()
     client.write(call(1, HANG, ''))
     await hangs.promise

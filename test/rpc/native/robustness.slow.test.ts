@@ -164,7 +164,7 @@ describe('floods end in ENHANCE_YOUR_CALM', () => {
     expect(harness.log).toContainEqual({ level: 'warn', message })
   })
 
-  test('excess pings get the too_many_pings text that clients recognise', async () => {
+  test('excess pings get the too_many_pings text that clients recognize', async () => {
     const attacker = client()
     attacker.write(...Array.from({ length: 5 }, () => PING))
     expect((await attacker.goAway()).text).toBe('too_many_pings')
@@ -216,7 +216,7 @@ describe('well-behaved clients that look like a flood', () => {
     return expectServed(250, (id) => [headers(id, '/none'), ...rest.map((part) => data(id, part))])
   })
 
-  test('a client may keep retrying while its cancelled calls fill the account', async () => {
+  test('a client may keep retrying while its canceled calls fill the account', async () => {
     // This leaves room for about 800 calls.
     unlimitedAccount(governor).reserve('held', 58.5 * 1024 * 1024)
     await expectServed(14_000, (id) => [call(id, HANG, ''), ...(id < 2003 ? [CANCEL(id)] : [])])

@@ -45,7 +45,7 @@ class Call {
     return this
   }
 
-  /** The client has read the response, or has cancelled. */
+  /** The client has read the response, or has canceled. */
   end(): void {
     pool.end(this.claim)
   }
@@ -102,7 +102,7 @@ test('a read alone may grow beyond the pool, up to the longest size', () => {
   expect(() => read.reserve(200 * MB + 1)).toThrow(/larger than 200 MB.*in pages/)
 })
 
-test('a cancelled read frees its memory and its place, whether it runs or waits', () => {
+test('a canceled read frees its memory and its place, whether it runs or waits', () => {
   const all = reads(6, 30 * MB)
   for (const read of all) read.end()
   for (const read of all) read.reserve(MB).respond(MB)

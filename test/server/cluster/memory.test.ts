@@ -148,7 +148,8 @@ describe('the memory of keys and leases', () => {
   })
 
   describe('with 100 keys', () => {
-    // They lower the limit to 20,000 bytes. Their estimate is 14,300, which leaves room for 56 tombstones.
+    // They lower the limit to 20,000 bytes. Their estimate is 14,300, which leaves room for 56
+    // tombstones.
     const options = { memory: { ...MEMORY, keyBytes: 22_000 } }
     const keyAt = (n: number): string => String(100 + n).padEnd(95, 'k')
 

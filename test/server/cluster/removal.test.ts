@@ -13,7 +13,9 @@ async function settled(size: number): Promise<TestCluster> {
   return cluster
 }
 
-/** Holds the member's log once it has stored the next entry, so that it cannot record the commit. */
+/**
+ * Holds the member's log once it has stored the next entry, so that it cannot record the commit.
+ */
 function holdCommit(member: TestMember): void {
   member.logDisk.onStep = () => member.logDisk.hold()
 }

@@ -199,7 +199,7 @@ describe('the readable form', () => {
     expect(readableLine(odd, false)).toContain('a<U+001B>  user="b<U+009B>"')
   })
 
-  test('uses colours on request', () => {
+  test('uses colors on request', () => {
     expect(readableLine(line, true)).toContain('\u001b[33mWARN')
   })
 })

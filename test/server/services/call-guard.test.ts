@@ -196,7 +196,7 @@ describe('the request counter', () => {
 })
 
 describe('a stream that requires a leader', () => {
-  test('ends after three election timeouts without one, and is cancelled for its service', () => {
+  test('ends after three election timeouts without one, and is canceled for its service', () => {
     const ends: string[] = []
     const streams = METHODS.slice(1).flatMap((method) => [
       openStream(method, ends, { hasleader: 'true' }),

@@ -165,8 +165,8 @@ function leaderSteps(operation: Operation, name: string): Step[] {
 }
 
 /**
- * The server's steps for a lock request: put the key, and clean up. If other requests share the key,
- * it may exist already, and the server may write it again when it grants the lock.
+ * The server's steps for a lock request: put the key, and clean up. If other requests share the
+ * key, it may exist already, and the server may write it again when it grants the lock.
  */
 function lockSteps(
   operation: Operation,

@@ -1,7 +1,8 @@
 /**
  * The laws of backups. They compare the product's restores with the states that they saw it store.
  *
- * 1. A restore without a chosen point gives the newest saved state, or refuses and shows the choices.
+ * 1. A restore without a chosen point gives the newest saved state, or refuses and shows the
+ *    choices.
  * 2. Retention never removes the last state before a break ahead of its time, and space is bounded.
  * 3. Members with different data never form a cluster.
  */

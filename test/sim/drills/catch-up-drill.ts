@@ -1,6 +1,7 @@
 /**
- * A drill of a backup that falls behind its source and catches up, at the product's own pace. It checks
- * law 11: at every instant that a backup offers, `--at` gives the keys that the cluster had then.
+ * A drill of a backup that falls behind its source and catches up, at the product's own pace. It
+ * checks law 11: at every instant that a backup offers, `--at` gives the keys that the cluster had
+ * then.
  *
  * Odd seeds play a member's own backup, which has stamps and must be exact. Even seeds play
  * `quorate backup`, which dates a revision by its arrival: it may be a second late, or must refuse.

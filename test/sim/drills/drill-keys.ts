@@ -1,4 +1,6 @@
-/** The key file of a drill with `--encrypted`, and the product's cipher at no cost in virtual time. */
+/**
+ * The key file of a drill with `--encrypted`, and the product's cipher at no cost in virtual time.
+ */
 
 import { accessSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

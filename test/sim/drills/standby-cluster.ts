@@ -42,7 +42,9 @@ export class DrillCluster {
   health: StandbyHealth
   readonly steps: Step[] = []
   readonly revisions = new Map<number, WholeRevision>()
-  /** All keys at each revision, as text. The checks rely on this instead of the product's hashes. */
+  /**
+   * All keys at each revision, as text. The checks rely on this instead of the product's hashes.
+   */
   readonly states = new Map([[1, '']])
   readonly #world: World
   readonly #keys = new Map<string, string>()

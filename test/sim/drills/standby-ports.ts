@@ -1,4 +1,6 @@
-/** The ports of one follower or command in the standby drills, over a network that delays and fails. */
+/**
+ * The ports of one follower or command in the standby drills, over a network that delays and fails.
+ */
 
 import { keyRange } from '../../../src/base/key-range.ts'
 import { FeedBreak, type FeedBatch, type FeedPosition } from '../../../src/client/revision-feed.ts'
@@ -28,8 +30,8 @@ const TIMEOUT_MS = 5000
 const FEED_MS = 500
 
 /**
- * The way to the source: a member's address, or a balancer that refuses connections while the source
- * is not ready. With 'only a balancer', the members' names do not resolve at the standby.
+ * The way to the source: a member's address, or a balancer that refuses connections while the
+ * source is not ready. With 'only a balancer', the members' names do not resolve at the standby.
  */
 export type Route = 'a member' | 'a balancer' | 'only a balancer'
 

@@ -313,7 +313,9 @@ export const PROFILES = {
     latenciesMs: [0.5, 10],
     diskMs: [0.1, 5],
   },
-  /** Raft's byte limits are small enough to reach, and members campaign at any time. By name only. */
+  /**
+   * Raft's byte limits are small enough to reach, and members campaign at any time. By name only.
+   */
   'tight-limits': {
     share: 0,
     members: [2, 3, 3, 4, 5],
@@ -387,7 +389,9 @@ export const PROFILES = {
     latenciesMs: [0.5, 5],
     diskMs: [0.1, 2],
   },
-  /** Followers are served from the disk, and rules/catch-up-law.ts follows the faults. By name only. */
+  /**
+   * Followers are served from the disk, and rules/catch-up-law.ts follows the faults. By name only.
+   */
   'catch-up': {
     share: 0,
     members: [3],

@@ -160,7 +160,9 @@ export type Fault = { readonly atMs: number } & (
   /** A member starts an election without waiting for its timeout. */
   | { readonly kind: 'campaign'; readonly target: Target }
   | { readonly kind: 'transfer'; readonly to: number }
-  /** A leader that transfers leadership is cut off until its successor leads (cut-off-transfer.ts). */
+  /**
+   * A leader that transfers leadership is cut off until its successor leads (cut-off-transfer.ts).
+   */
   | { readonly kind: 'old-office'; readonly forMs: number }
   | { readonly kind: 'add-learner'; readonly promoteAfterMs: number }
   | { readonly kind: 'add-voter' }

@@ -1,7 +1,7 @@
 /**
  * Under writes that never pause, a member that can take data faster than they arrive catches up,
- * with at most one snapshot. The profile `catch-up` asks that of a returning member, a new voter and
- * a learner, once its faults are over.
+ * with at most one snapshot. The profile `catch-up` asks that of a returning member, a new voter
+ * and a learner, once its faults are over.
  */
 
 import { SeededRandom } from '../../support/seeded-random.ts'

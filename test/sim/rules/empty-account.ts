@@ -3,7 +3,7 @@
 import type { Balance } from '../../../src/memory/ledger.ts'
 import type { Environment, SimMember } from '../world/member.ts'
 
-/** A cancelled read keeps its charge until the disk responds. */
+/** A canceled read keeps its charge until the disk responds. */
 const DRAIN_MS = 10_000
 const POLL_MS = 10
 /** A lease outlasts its client. */

@@ -192,7 +192,9 @@ function checkVote({ raw, report }: Life, request: MsgVote, step: () => void): v
   report('voted-for-stale-log', `votes for ${vote}, whose log ends at ${index} in term ${logTerm}`)
 }
 
-/** Entries after `limit` may not be the leader's, so a follower must not commit them (Raft §5.3). */
+/**
+ * Entries after `limit` may not be the leader's, so a follower must not commit them (Raft §5.3).
+ */
 function checkCommitLimit({ raw, report }: Life, limit: number, step: () => void): void {
   const before = raw.committed
   step()

@@ -1,6 +1,7 @@
 /**
  * The cluster under faults starts as a standby. Its watchers stay with it, while the clients use
- * the source and move after the promotion. So the usual checkers judge one history of both clusters.
+ * the source and move after the promotion. So the usual checkers judge one history of both
+ * clusters.
  *
  *     follow ─┬─► fence, promote ─► clients move ─► stop the source ─► release its leases
  *             └─► lose the source ─► promote with a bump ─► clients move

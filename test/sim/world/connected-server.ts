@@ -10,7 +10,7 @@ import { CONTEXT } from '../../support/members/call-context.ts'
 
 export class ConnectedServer extends TestServer {
   readonly #accounts = new Map<string | undefined, ConnectionAccount>()
-  /** A call that has ended is never cancelled, which could hide a leak. */
+  /** A call that has ended is never canceled, which could hide a leak. */
   readonly #running = new Set<CallContext>()
   #isDisconnected = false
 

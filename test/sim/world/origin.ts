@@ -56,7 +56,9 @@ export function asMembers(all: readonly FoundingMember[]): ClusterMember[] {
   return all.map((member) => ({ ...member, clientUrls: [], isLearner: false }))
 }
 
-/** Returns the checkpoint that `quorate standby --create` writes for a source that is still empty. */
+/**
+ * Returns the checkpoint that `quorate standby --create` writes for a source that is still empty.
+ */
 export function standbyCheckpoint(id: MemberId, all: readonly FoundingMember[]): Checkpoint {
   const initial = initialCheckpoint(CLUSTER_ID, id)
   const restored = {

@@ -1,7 +1,7 @@
 /**
  * The profile `slow-reads`: one run of a member whose disk is often slow to read, and whose clients
- * are slow to take their responses. Some never do, and must hold up nothing. All of this runs in the
- * member's own steps, so it ends with the member.
+ * are slow to take their responses. Some never do, and must hold up nothing. All of this runs in
+ * the member's own steps, so it ends with the member.
  */
 
 import {

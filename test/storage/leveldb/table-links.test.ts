@@ -61,7 +61,9 @@ describe('a table', () => {
   })
 })
 
-/** Opens the links with polls that the test runs by hand. `look` runs one, and returns its delay. */
+/**
+ * Opens the links with polls that the test runs by hand. `look` runs one, and returns its delay.
+ */
 async function openWithManualPolls(directory: string) {
   // Keeps only the timers of these links. Earlier test files of this process may still set others.
   const own = new AsyncLocalStorage<true>()

@@ -53,7 +53,7 @@ test('a block decodes to what was encoded, also when the buffer was used before'
   )
 })
 
-test('a block with any bit flipped or any length cut is recognised', () => {
+test('a block with any bit flipped or any length cut is recognized', () => {
   const { bytes } = new BlockEncoder().encode({
     sequence: 3,
     previousChecksum: 99,
@@ -71,7 +71,7 @@ test('a block with any bit flipped or any length cut is recognised', () => {
   }
 })
 
-test('an anchor with any bit flipped is recognised', () => {
+test('an anchor with any bit flipped is recognized', () => {
   const anchor = { sequence: 2 ** 40, previousChecksum: 7, compacted: 2 ** 41 }
   const bytes = encodeAnchor(anchor)
   expect(decodeAnchor(bytes)).toEqual(anchor)

@@ -64,7 +64,9 @@ export class Machine {
     return join(this.folder, `${name}-${++this.#count}`)
   }
 
-  /** Starts the member, checks its keys, adds one, and stops it. Returns undefined if it refuses. */
+  /**
+   * Starts the member, checks its keys, adds one, and stops it. Returns undefined if it refuses.
+   */
   async tryStart(site: Site, options: StartOptions = {}): Promise<Site | undefined> {
     const before = filesIn(this.folder)
     const { child, endpoint } = await this.#launch(site, options)

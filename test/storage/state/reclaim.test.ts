@@ -147,7 +147,7 @@ test('deletions reach no table while an earlier prefetch holds its snapshot', as
   expect([await prefetched, await reclaimed]).toEqual([0, true])
 })
 
-test('no record is deleted during a scan, and the wait can be cancelled', async () => {
+test('no record is deleted during a scan, and the wait can be canceled', async () => {
   const { state } = await withDead((i) => i < 40)
   const scan = state.scan(Buffer.of(0), Buffer.of(255))[Symbol.asyncIterator]()
   await scan.next()

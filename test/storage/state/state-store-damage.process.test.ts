@@ -184,7 +184,7 @@ async function damageCopies(directory: string, positions: readonly number[]): Pr
   }
 }
 
-test('a checkpoint record with any bit flipped or any length cut is recognised', () => {
+test('a checkpoint record with any bit flipped or any length cut is recognized', () => {
   const good = encodeCheckpointCopy({ sequence: 7, checkpoint: bytes('checkpoint') })
   expect(decodeCheckpointCopy(good)).toMatchObject({ sequence: 7 })
   for (let bit = 0; bit < good.length * 8; bit++) {

@@ -16,8 +16,8 @@ export function differenceBetween(
   ours: CallResult,
   peculiarities: Peculiarities,
 ): string | undefined {
-  const expected = normalise(reference)
-  const actual = normalise(ours)
+  const expected = normalize(reference)
+  const actual = normalize(ours)
   const bothRefused = !expected.ok && !actual.ok
   if (method === 'KV.Txn' && bothRefused && !peculiarities.checksTxnInOrder) return undefined
   const equal =
@@ -44,7 +44,7 @@ export function show(value: unknown): string {
 }
 
 /** The member id and term in the top header differ between servers. */
-function normalise(result: CallResult): CallResult {
+function normalize(result: CallResult): CallResult {
   if (!result.ok) return result
   const header: unknown = result.response['header']
   if (typeof header !== 'object' || header === null) return result

@@ -28,8 +28,9 @@ export interface Peculiarities {
   readonly checksTxnInOrder: boolean
   /**
    * Whether permissions and the quota apply to every write. Older releases may skip nested
-   * transactions, the options of a put in a transaction, and all permissions during a NOSPACE alarm.
-   * At a restart they drop a transaction's reads, and so apply one that they had refused for a read.
+   * transactions, the options of a put in a transaction, and all permissions during a NOSPACE
+   * alarm. At a restart they drop a transaction's reads, and so apply one that they had refused for
+   * a read.
    */
   readonly checksEveryWrite: boolean
   /** Whether the Alarm response has a header (3.5). */

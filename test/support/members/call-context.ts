@@ -1,6 +1,6 @@
 import type { CallContext } from '../../../src/rpc/engine.ts'
 
-/** The context of a call that has no metadata and is never cancelled. */
+/** The context of a call that has no metadata and is never canceled. */
 export const CONTEXT: CallContext = {
   metadata: () => undefined,
   peerAddress: 'test:1',

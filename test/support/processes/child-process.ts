@@ -1,6 +1,6 @@
 /**
  * A process under test. Its output is collected, every wait for its exit is bounded, and it is
- * signalled only by its own pid.
+ * signaled only by its own pid.
  *
  * While it runs, output is exposed in whole lines, so a test can parse whatever it has waited for.
  * To wait for a multi-line record, match its last line.

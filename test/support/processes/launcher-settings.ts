@@ -1,6 +1,6 @@
 /**
- * The variables with which deploy/archive/quorate starts a server. Without them, the server starts a
- * second time to set them, which adds half to the CPU time of a start.
+ * The variables with which deploy/archive/quorate starts a server. Without them, the server starts
+ * a second time to set them, which adds half to the CPU time of a start.
  */
 
 const ALLOCATOR = {

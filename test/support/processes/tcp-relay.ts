@@ -1,4 +1,7 @@
-/** A TCP relay on loopback that counts its connections, and that a test can cut, freeze or slow down. */
+/**
+ * A TCP relay on loopback that counts its connections, and that a test can cut, freeze or slow
+ * down.
+ */
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
@@ -70,7 +73,9 @@ export class TcpRelay {
     this.#closeAll()
   }
 
-  /** Keeps connections open and accepts new ones, but passes nothing on, as a stopped process does. */
+  /**
+   * Keeps connections open and accepts new ones, but passes nothing on, as a stopped process does.
+   */
   freeze(): void {
     this.#state = 'frozen'
     for (const source of this.#sinks.keys()) source.unpipe()

@@ -1,4 +1,7 @@
-/** Starts HAProxy with the manual's configuration: its servers come from the SRV records of one name. */
+/**
+ * Starts HAProxy with the manual's configuration: its servers come from the SRV records of one
+ * name.
+ */
 
 import assert from 'node:assert'
 import { writeFileSync } from 'node:fs'

@@ -13,7 +13,9 @@ import { findProgram, programOf } from './programs.ts'
 export const BIND = findProgram('named')
 export const UNBOUND = findProgram('unbound')
 
-/** Maps each zone to the loopback port of its server. The first server also gets all other names. */
+/**
+ * Maps each zone to the loopback port of its server. The first server also gets all other names.
+ */
 export type ZonePorts = Readonly<Record<string, number>>
 
 export interface RunningResolver {

@@ -60,8 +60,8 @@ export class Disks {
   /**
    * Opens the stores. Those that were opened earlier lose no data, but can no longer write.
    * `log` delays appends. `state` delays the two steps of a checkpoint (the barrier and the first
-   * copy), the saved index, and every step of staging and installing a snapshot. `records` delays the
-   * state store's batches.
+   * copy), the saved index, and every step of staging and installing a snapshot. `records` delays
+   * the state store's batches.
    */
   async open(
     log: DiskSchedule = queueMicrotask,

@@ -52,7 +52,9 @@ export function createImage(path: string, bytes: number, mkfsFlags: readonly str
   return path
 }
 
-/** Runs in a session of its own, so that Ctrl-C cannot hide a mount or a freeze that took effect. */
+/**
+ * Runs in a session of its own, so that Ctrl-C cannot hide a mount or a freeze that took effect.
+ */
 export function runDiskTool(...words: string[]): string {
   return execFileSync('setsid', ['--wait', ...words], { encoding: 'utf8', stdio: 'pipe' }).trim()
 }

@@ -32,7 +32,7 @@ function Row({ role, access, changes }: AccessProps & { readonly role: Role }): 
   const names = access.users.filter(({ roles }) => roles.includes(name)).map((user) => user.name)
   const body = names.length === 0 ? t('unaffected') : t('affected', { names: names.join(', ') })
   const revoke = (permission: Permission): void => {
-    const title = t('confirmTakePermission', { permission: textOf(permission), role: name })
+    const title = t('confirmTakePermission', { permission: permissionText(permission), role: name })
     const range = { key: toBase64(permission.key), range_end: toBase64(permission.rangeEnd) }
     changes?.remove({ title, body, action: t('take') }, 'role/revoke', { role: name, ...range })
   }
@@ -48,7 +48,7 @@ function Row({ role, access, changes }: AccessProps & { readonly role: Role }): 
       {permissions.map((permission) => (
         <Chip
           key={`${permission.key} ${permission.rangeEnd}`}
-          text={textOf(permission)}
+          text={permissionText(permission)}
           onRevoke={changes && (() => revoke(permission))}
         />
       ))}
@@ -57,7 +57,7 @@ function Row({ role, access, changes }: AccessProps & { readonly role: Role }): 
   )
 }
 
-function textOf(permission: Permission): string {
+function permissionText(permission: Permission): string {
   return `${t(permission.type)}: ${reachOf(permission)}`
 }
 

@@ -1,4 +1,6 @@
-/** A chart of one value per second. The caption shows the value under the pointer, or the latest. */
+/**
+ * A chart of one value per second. The caption shows the value under the pointer, or the latest.
+ */
 
 import { useSignal, type Signal } from '@preact/signals'
 import type { JSX } from 'preact'
@@ -46,7 +48,10 @@ export function Chart({ title, help, format, values, times }: ChartProps): JSX.E
 interface CanvasProps extends Pick<ChartProps, 'format' | 'times'> {
   readonly label: string
   readonly series: Plots.PlotSeries
-  /** The class that colors each series, if there are several. `limit` is a line, and the others are areas. */
+  /**
+   * The class that colors each series, if there are several. `limit` is a line, and the others are
+   * areas.
+   */
   readonly layers?: readonly string[]
   /** The highest value to make room for, if the values are bytes. */
   readonly topBytes?: number

@@ -1,4 +1,7 @@
-/** Charts of this member's last five minutes, all members' memory, and where the recent changes were. */
+/**
+ * Charts of this member's last five minutes, all members' memory, and where the recent changes
+ * were.
+ */
 
 import type { JSX } from 'preact'
 import type { MemberResponse } from '../../api-types.ts'

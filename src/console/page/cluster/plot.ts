@@ -21,7 +21,8 @@ export function createPlot(
   format: (value: number) => string,
   onPoint: (index: number | undefined) => void,
 ): Plot {
-  // A canvas does not understand CSS variables, so cluster.css resolves them on the box and its children.
+  // A canvas does not understand CSS variables, so cluster.css resolves them on the box and its
+  // children.
   const { color, borderTopColor, outlineColor, textDecorationColor, fontFamily } =
     getComputedStyle(box)
   const layers = [...box.children].map((layer) => {

@@ -99,7 +99,8 @@ function keyCommands(): Command[] {
 function Pages(): JSX.Element {
   const { page } = route.value
   const nav = useRef<HTMLElement>(null)
-  // On a phone, the pages are one row that scrolls. `scrollIntoView` would move the start of the tab order.
+  // On a phone, the pages are one row that scrolls. `scrollIntoView` would move the start of the
+  // tab order.
   useEffect(() => {
     const link = nav.current?.querySelector<HTMLElement>('[aria-current]')
     if (link) nav.current?.scrollTo(link.offsetLeft - innerWidth / 3, 0)

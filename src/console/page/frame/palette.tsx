@@ -113,7 +113,9 @@ function run(command: Command | undefined): void {
   setTimeout(() => command?.run())
 }
 
-/** Keeps the commands that contain every word, with those first whose title starts with the text. */
+/**
+ * Keeps the commands that contain every word, with those first whose title starts with the text.
+ */
 function matching(commands: readonly Command[], text: string): Command[] {
   const wanted = text.toLowerCase()
   const rank = ({ title }: Command): number => (title.toLowerCase().startsWith(wanted) ? 0 : 1)

@@ -117,7 +117,9 @@ function Values({ change }: { readonly change: KeyChange }): JSX.Element {
   )
 }
 
-/** Returns the limits of a quota, such as `100 keys, 5.0 MB`, or undefined if the value is no quota. */
+/**
+ * Returns the limits of a quota, such as `100 keys, 5.0 MB`, or undefined if the value is no quota.
+ */
 function quotaText({ value }: Excerpt): string | undefined {
   try {
     const limits = Object.entries(JSON.parse(fromBase64(value)) as object)

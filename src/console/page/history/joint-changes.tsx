@@ -1,4 +1,7 @@
-/** Lists the latest revisions that changed several keys, as `quorate apply` does, with one Undo each. */
+/**
+ * Lists the latest revisions that changed several keys, as `quorate apply` does, with one Undo
+ * each.
+ */
 
 import type { JSX } from 'preact'
 import type { ChangesResponse, KeyChange } from '../../changes-types.ts'

@@ -1,4 +1,7 @@
-/** The addresses of the Keys page: `key` with `edit`, `folder` with `from` or `sizes`, `new`, and `q`. */
+/**
+ * The addresses of the Keys page: `key` with `edit`, `folder` with `from` or `sizes`, `new`, and
+ * `q`.
+ */
 
 import { fromShown, NO_BYTES, shown, type Bytes } from '../bytes.ts'
 import { linkTo, parameter, type Parameters } from '../route.ts'

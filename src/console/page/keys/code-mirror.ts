@@ -31,7 +31,7 @@ const PAGE_KEYS: ReadonlySet<string | undefined> = new Set(['Mod-Enter', 'Escape
 
 const LANGUAGES = { json: json(), yaml: yaml() }
 
-/** The page's custom properties reach into the shadow root, so the colours follow its theme. */
+/** The page's custom properties reach into the shadow root, so the colors follow its theme. */
 const COLORS = HighlightStyle.define([
   { tag: tags.propertyName, color: 'var(--accent)' },
   { tag: tags.string, color: 'var(--good)' },
@@ -104,7 +104,9 @@ function languageOf(doc: Text): Extension | undefined {
   return syntax && LANGUAGES[syntax]
 }
 
-/** Types over a selection. Chromium would copy its colour into a style attribute, which is forbidden. */
+/**
+ * Types over a selection. Chromium would copy its color into a style attribute, which is forbidden.
+ */
 function replaceSelection({ inputType, data }: InputEvent, view: EditorView): boolean {
   const { state } = view
   if (inputType !== 'insertText' || data === null || state.selection.main.empty || state.readOnly)

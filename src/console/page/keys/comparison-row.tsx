@@ -1,4 +1,6 @@
-/** One key in the comparison of two folders, with a line diff if its cells cannot show the values. */
+/**
+ * One key in the comparison of two folders, with a line diff if its cells cannot show the values.
+ */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'

@@ -1,4 +1,6 @@
-/** Converts a folder to a file and back. With the formats, it is a chunk that loads on first use. */
+/**
+ * Converts a folder to a file and back. With the formats, it is a chunk that loads on first use.
+ */
 
 import { BYTES_MAX, tooLarge } from '../../../transfer/file-keys.ts'
 import { formatOfName, placeKeys, readKeys, writeKeys } from '../../../transfer/formats.ts'

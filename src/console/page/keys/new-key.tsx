@@ -74,7 +74,7 @@ export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
           onInput={(event) => change({ name: event.currentTarget.value })}
         />
       </label>
-      <div class="labelled">
+      <div class="labeled">
         {t('value')}
         <CodeField
           text={typed.value.text}

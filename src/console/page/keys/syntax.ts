@@ -22,9 +22,9 @@ export function syntaxOf(text: string): ValueSyntax | undefined {
 }
 
 /**
- * Returns the parse error if the text should be JSON or YAML and is not. The key's extension decides
- * that, or else a valid old value, or else the start of a new one. YAML is checked only if its
- * library is given.
+ * Returns the parse error if the text should be JSON or YAML and is not. The key's extension
+ * decides that, or else a valid old value, or else the start of a new one. YAML is checked only if
+ * its library is given.
  */
 export function syntaxProblem(
   name: Bytes,

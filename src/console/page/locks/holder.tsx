@@ -8,7 +8,9 @@ import { agoText, elapsedText } from '../time-text.ts'
 import { Time } from '../ui/time.tsx'
 import { t } from './texts.ts'
 
-/** Clients renew after a third of the TTL, so one that lets half of it pass has probably stopped. */
+/**
+ * Clients renew after a third of the TTL, so one that lets half of it pass has probably stopped.
+ */
 const OVERDUE_SHARE = 0.5
 
 /** Returns the best available name: the key's value, the client's address, or the lease's ID. */

@@ -19,7 +19,10 @@ interface ServiceListProps {
 
 type Service = Record<'passing' | 'failing' | 'disabled', ServiceState[]>
 
-/** Services with failing or disabled instances come first, and start open. A filter opens all that match. */
+/**
+ * Services with failing or disabled instances come first, and start open. A filter opens all that
+ * match.
+ */
 export function ServiceList({
   response,
   isCopy,

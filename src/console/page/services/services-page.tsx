@@ -87,7 +87,7 @@ export function ServicesPage(): JSX.Element {
   )
 }
 
-/** Shows how fresh the copy from another data centre is. */
+/** Shows how fresh the copy from another data center is. */
 function Copy({ of: copy }: { readonly of: Datacenter | undefined }): JSX.Element | null {
   if (copy === undefined) return null
   const { lagSeconds } = copy

@@ -1,6 +1,6 @@
 /**
- * Previews and runs a revert or an import in steps of up to 2,000 keys. The page drives the steps, so the server
- * keeps no state, and checks the user's permissions again for each.
+ * Previews and runs a revert or an import in steps of up to 2,000 keys. The page drives the steps,
+ * so the server keeps no state, and checks the user's permissions again for each.
  */
 
 import { prefixRange, type KeyRange } from '../../../base/key-range.ts'
@@ -96,7 +96,9 @@ export async function previewStep(
   }
 }
 
-/** A failed write is a part of the response, because other writes of the step may have succeeded. */
+/**
+ * A failed write is a part of the response, because other writes of the step may have succeeded.
+ */
 export async function revertStep(
   ports: RevertPorts,
   request: ConsoleRequest,

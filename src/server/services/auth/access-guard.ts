@@ -1,6 +1,6 @@
 /**
- * Checks each call against its entry in call-permissions.ts while authentication is on. Rejections, by
- * this check or by the handler, go to the audit log.
+ * Checks each call against its entry in call-permissions.ts while authentication is on. Rejections,
+ * by this check or by the handler, go to the audit log.
  */
 
 import type { AuthStore } from '../../../auth/auth-store.ts'

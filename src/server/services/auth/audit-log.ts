@@ -10,7 +10,9 @@ import type { ClientCall } from '../../caller.ts'
 /** The status codes for an unauthenticated or unauthorized caller. */
 const REFUSALS = new Set<number>([STATUS.PERMISSION_DENIED, STATUS.UNAUTHENTICATED])
 const NO_USER = 'etcdserver: user name is empty'
-/** A standby gets these many times a second. Like reads and writes, they are logged only if refused. */
+/**
+ * A standby gets these many times a second. Like reads and writes, they are logged only if refused.
+ */
 const ROUTINE = /^\/standbypb\.Standby\/(Status|Append)$/
 /** Names are truncated, because anyone can attempt a login with any name. */
 const NAME_MAX = 256

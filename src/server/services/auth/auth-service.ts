@@ -138,7 +138,8 @@ export class AuthService {
     const { auth, passwords } = this.#parts
     const fresh = await this.#hash(password, hashedPassword)
     const stored = auth.user(name)?.passwordHash ?? ''
-    // An unchanged password keeps its hash, so that the user's watches go on. A new cost still applies.
+    // An unchanged password keeps its hash, so that the user's watches go on. A new cost still
+    // applies.
     const isUnchanged =
       password !== '' &&
       costOf(stored) === costOf(fresh) &&

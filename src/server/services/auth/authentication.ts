@@ -89,8 +89,8 @@ export class Authentication {
   }
 
   /**
-   * Returns undefined if the caller has a login, or needs none. Otherwise the member catches up first,
-   * because it may have missed that login, or that authentication was disabled.
+   * Returns undefined if the caller has a login, or needs none. Otherwise the member catches up
+   * first, because it may have missed that login, or that authentication was disabled.
    */
   requireLogin(path: string, context: CallContext): Promise<void> | undefined {
     const { auth, audit } = this.#parts

@@ -2,8 +2,8 @@
  * Counts recent login failures by user and by address, and delays further attempts exponentially. A
  * user whose password is being guessed can still log in, after the delay.
  *
- * An address is charged once for each different guess. A repeat reveals nothing, and comes from a client
- * with an outdated password, which may share a proxy's address with everyone else.
+ * An address is charged once for each different guess. A repeat reveals nothing, and comes from a
+ * client with an outdated password, which may share a proxy's address with everyone else.
  */
 
 import type { Clock } from '../../../base/ports.ts'

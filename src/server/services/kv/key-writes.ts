@@ -23,7 +23,9 @@ export function writesOf({ success, failure }: TxnRequest, writes: KeyWrite[] = 
   return writes
 }
 
-/** Returns the writes that a transaction would make at the current revision, which the caller pins. */
+/**
+ * Returns the writes that a transaction would make at the current revision, which the caller pins.
+ */
 export async function takenWrites(
   store: Store,
   txn: TxnRequest,

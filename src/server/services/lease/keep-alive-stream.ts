@@ -60,7 +60,7 @@ export class KeepAliveStream {
     })
   }
 
-  /** Calls `listener` when the stream ends or is cancelled; at once if it already has. */
+  /** Calls `listener` when the stream ends or is canceled; at once if it already has. */
   onOver(listener: () => void): void {
     if (this.#isOver) listener()
     else this.#onOver = listener

@@ -5,7 +5,7 @@
  *
  *     name/7f (revision 5: has its turn) ◄── name/1c (6) ◄── name/a3 (9)
  *
- * A contender leaves the queue if its wait fails or is cancelled. Its lease may live on for a long
+ * A contender leaves the queue if its wait fails or is canceled. Its lease may live on for a long
  * time, and an abandoned key would block everyone after it.
  */
 

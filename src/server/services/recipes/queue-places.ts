@@ -51,8 +51,8 @@ export interface QueueEntry extends QueuePlace {
 const NO_VALUE = new Uint8Array(0)
 const ABSENT = { createRevision: 0, modRevision: 0 }
 /**
- * The failed compares after which a call compares only the create revision. Otherwise n parallel calls
- * with one lease would take n² proposals.
+ * The failed compares after which a call compares only the create revision. Otherwise n parallel
+ * calls with one lease would take n² proposals.
  */
 const LOST_RACES_MAX = 3
 

@@ -18,7 +18,9 @@ const DRAFTS = { '2020-12': Ajv2020, '2019-09': Ajv2019, 'draft-07': Ajv, 'draft
 const ANY_DRAFT = /json-schema\.org\/schema#?$/
 const NO_TYPE = 'the schema has no "type", so values of other types pass its rules'
 
-/** Throws if the schema is invalid. With `allErrors`, the validator goes on after the first error. */
+/**
+ * Throws if the schema is invalid. With `allErrors`, the validator goes on after the first error.
+ */
 export function compileSchema(text: string, allErrors = false): CompiledSchema {
   // With $async, Ajv would return a promise, which counts as a pass.
   const { $schema = '2020-12', $async: _, ...schema } = objectOf(bounded(JSON.parse(text)))
@@ -43,7 +45,8 @@ export function compileSchema(text: string, allErrors = false): CompiledSchema {
   }
   const ajv = formats.default(new Draft(options), { keywords: false })
   ajv.removeKeyword('multipleOf').addKeyword(DECIMAL_MULTIPLE)
-  // Ajv would refuse an unknown format. `url` is in no draft, and its regular expression backtracks.
+  // Ajv would refuse an unknown format. `url` is in no draft, and its regular expression
+  // backtracks.
   const get = (all: Ajv['formats'], name: string): unknown => {
     if (Object.hasOwn(all, name) && name !== 'url') return all[name]
     warnings.add(`unknown format: ${JSON.stringify(name)}`)

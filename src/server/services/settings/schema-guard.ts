@@ -83,7 +83,9 @@ export class SchemaGuard {
     if (needsRoot) this.#logDeletions(writes, caller)
   }
 
-  /** The caller's permissions must have been checked, because a problem reveals a schema's rules. */
+  /**
+   * The caller's permissions must have been checked, because a problem reveals a schema's rules.
+   */
   async check(
     puts: readonly CheckedValue[],
     caller: Caller,
@@ -163,7 +165,9 @@ function mayDeleteSchemas({ case: type, value }: KeyWrite): boolean {
   return type === 'deleteRange' && rangesOverlap(keyRange(value.key, value.rangeEnd), SCHEMA_RANGE)
 }
 
-/** Returns a key, or a schema's pattern, as text. A long one keeps its end, which has the extension. */
+/**
+ * Returns a key, or a schema's pattern, as text. A long one keeps its end, which has the extension.
+ */
 function nameOf(key: Key): string {
   const name = key.startsWith(SCHEMA_PREFIX) ? key.slice(SCHEMA_PREFIX.length) : key
   const text = new TextDecoder().decode(keyToBytes(name.slice(-NAME_BYTES) as Key))

@@ -76,7 +76,9 @@ export class SchemaThread {
     }
   }
 
-  /** Counts only time in which the process ran: a pause or a busy machine is not the task's fault. */
+  /**
+   * Counts only time in which the process ran: a pause or a busy machine is not the task's fault.
+   */
   #watchTime(overrun: AbortController): NodeJS.Timeout {
     const startCpuMs = this.#cpuMs()
     let looks = 0

@@ -166,7 +166,9 @@ export class SettingsService {
     }
   }
 
-  /** Waits for the members to apply the current revision, and names those without it or the feature. */
+  /**
+   * Waits for the members to apply the current revision, and names those without it or the feature.
+   */
   async awaitMembers(caller: Caller, feature: Feature): Promise<pb.AwaitSchemasResponse> {
     await this.#catchUp()
     const revision = this.#parts.applier.store.currentRevision

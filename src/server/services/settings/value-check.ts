@@ -68,7 +68,10 @@ function schemaWarnings(name: string, text: string): readonly string[] {
   return warnings
 }
 
-/** Releases before 0.4.0 let anybody store anything under a schema's key. Such a value guards nothing. */
+/**
+ * Releases before 0.4.0 let anybody store anything under a schema's key. Such a value guards
+ * nothing.
+ */
 function validatorOf(text: string): ValidateFunction | undefined {
   if (invalid.has(text)) return undefined
   try {
@@ -80,7 +83,9 @@ function validatorOf(text: string): ValidateFunction | undefined {
   }
 }
 
-/** Throws for a syntax error. Without an extension, the value is text if the schema asks for that. */
+/**
+ * Throws for a syntax error. Without an extension, the value is text if the schema asks for that.
+ */
 function admits(validate: ValidateFunction, name: string, value: Uint8Array): boolean {
   const syntax = namedSyntax(name)
   if (syntax !== undefined) return validate(parseDocument(decodeStrictUtf8(value), syntax))
@@ -100,7 +105,10 @@ function admits(validate: ValidateFunction, name: string, value: Uint8Array): bo
   return isValid
 }
 
-/** Whether a value passes only as a number or a boolean, and has the line break of `echo`, or a blank. */
+/**
+ * Whether a value passes only as a number or a boolean, and has the line break of `echo`, or a
+ * blank.
+ */
 function isPadded(validate: ValidateFunction, name: string, value: Uint8Array): boolean {
   if (value.length > LITERAL_BYTES_MAX || namedSyntax(name)) return false
   const text = decodeStrictUtf8(value)

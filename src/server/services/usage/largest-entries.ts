@@ -1,4 +1,6 @@
-/** Sums sizes by the entries of a folder, as `ls` lists them, and keeps only the largest entries. */
+/**
+ * Sums sizes by the entries of a folder, as `ls` lists them, and keeps only the largest entries.
+ */
 
 import { keyFromBytes, keyToBytes, type Key } from '../../../base/key.ts'
 import { childOf } from '../../../client/folder-walk.ts'

@@ -35,7 +35,10 @@ const ENGINE_QUEUE_BYTES = 64 * 1024
 /** The same if they are mostly shared events, which count once for all streams. */
 const SHARED_QUEUE_BYTES = 4 * 1024
 
-/** A queue refills as it drains, so a flush yields after this many. They are enough to fill a socket. */
+/**
+ * A queue refills as it drains, so a flush yields after this many. They are enough to fill a
+ * socket.
+ */
 const QUEUES_PER_FLUSH = 3
 
 /** A client that sends the metadata `quorate-gather` gets its output this late, in fewer writes. */
@@ -69,7 +72,7 @@ export class WatchCall {
   readonly #client: ClientCall
   /** Permissions have changed since the watches were last checked. */
   #isStale = false
-  /** Watches cancelled for lack of permission. Their queued events are dropped. */
+  /** Watches canceled for lack of permission. Their queued events are dropped. */
   readonly #revoked = new Set<bigint>()
 
   constructor(
@@ -266,7 +269,8 @@ export class WatchCall {
       this.#parts.access.onRefused(this.#client, problem)
       return this.stream.reject(asRejection(problem))
     }
-    // Clients give up a canceled watch, but resume the watches of a failed stream on another member.
+    // Clients give up a canceled watch, but resume the watches of a failed stream on another
+    // member.
     if (this.#client.account?.mayGrow() === false) return this.fail(BUSY)
     this.stream.create(request.watchId, {
       range: keyRange(key, request.rangeEnd),

@@ -46,7 +46,9 @@ interface Piece {
 export class WatchResponses {
   readonly #headers: ResponseHeaders
   readonly #fragmentBytes: number
-  /** The last response for each revision. Streams with identical watches get identical responses. */
+  /**
+   * The last response for each revision. Streams with identical watches get identical responses.
+   */
   #cache = new Map<number, Encoded>()
   #cachedBytes = 0
 
@@ -68,7 +70,8 @@ export class WatchResponses {
   }
 
   clearCache(): void {
-    // With `clear`, V8 links each old table to the next, and their contents survive until a full GC.
+    // With `clear`, V8 links each old table to the next, and their contents survive until a full
+    // GC.
     this.#cache = new Map()
     this.#cachedBytes = 0
   }

@@ -17,7 +17,10 @@ import type { ClientCall } from '../../caller.ts'
 import { bidi, type ServiceMethod } from '../rpc.ts'
 import { WatchService as Rpc } from '../../../codec/generated/etcdserverpb.ts'
 
-/** How long a flush runs before yielding. One call can take that long, to encode a large event as JSON. */
+/**
+ * How long a flush runs before yielding. One call can take that long, to encode a large event as
+ * JSON.
+ */
 const FLUSH_SLICE_MS = 10
 const FLUSH_BATCH = 16
 /** Jitter as a fraction of the interval, so that notifications do not all fire together. */
@@ -36,8 +39,8 @@ export class WatchService {
   readonly #parts: WatchCallParts
   readonly #calls = new Set<WatchCall>()
   /**
-   * Calls with pending output, oldest first. Large events have a queue of their own, because sending
-   * one to a fleet takes seconds, and the other watches must not wait for that.
+   * Calls with pending output, oldest first. Large events have a queue of their own, because
+   * sending one to a fleet takes seconds, and the other watches must not wait for that.
    */
   readonly #dirty = { small: new Set<WatchCall>(), large: new Set<WatchCall>() }
   readonly #progressTimers = new Map<WatchCall, NodeJS.Timeout>()

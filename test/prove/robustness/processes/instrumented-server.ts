@@ -5,7 +5,9 @@ import { dirname, join } from 'node:path'
 import { serverCommand } from '../../../support/programs/programs.ts'
 import { HOOKED_CLASSES, HOOKS_FILE } from './member-hooks.ts'
 
-/** Returns the command that starts the copy. `folder` must be inside the project, for its packages. */
+/**
+ * Returns the command that starts the copy. `folder` must be inside the project, for its packages.
+ */
 export function instrumentedServer(folder: string): string[] {
   const [node, entry] = serverCommand()
   if (entry === undefined) throw new Error(`${node} is not a build of this server`)

@@ -79,7 +79,9 @@ function withFailpoints(method: Method, { before, after }: Place): Method {
   }
 }
 
-/** The server compacts its log, but the validators need every entry. report/journal.go reads this. */
+/**
+ * The server compacts its log, but the validators need every entry. report/journal.go reads this.
+ */
 function withJournal(add: Method): Method {
   const flag = '--data-dir='
   const dataDir = process.argv.find((word) => word.startsWith(flag))?.slice(flag.length) ?? ''
@@ -99,9 +101,9 @@ function withJournal(add: Method): Method {
 }
 
 /**
- * The suite cuts a member off for a few seconds to force a snapshot. A leader would hold its log for
- * that member, unless it counts as stalled. A snapshot's receiver keeps its hold while it advances, or it
- * would need one after another.
+ * The suite cuts a member off for a few seconds to force a snapshot. A leader would hold its log
+ * for that member, unless it counts as stalled. A snapshot's receiver keeps its hold while it
+ * advances, or it would need one after another.
  */
 function stallUntilSnapshot(prototype: Prototype): void {
   const receivers = new Set<unknown>()

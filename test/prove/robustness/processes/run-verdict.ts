@@ -1,4 +1,7 @@
-/** Reads the output of one scenario. The suite's own PASS is not enough: it also passes unchecked runs. */
+/**
+ * Reads the output of one scenario. The suite's own PASS is not enough: it also passes unchecked
+ * runs.
+ */
 
 import { goResults } from '../../go-tests.ts'
 import type { Result } from '../../proof.ts'

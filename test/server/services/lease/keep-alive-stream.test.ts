@@ -165,7 +165,7 @@ describe('a keep-alive stream', () => {
     expect(subject.paused).toBe(false)
   })
 
-  test('sends nothing once it is cancelled', async () => {
+  test('sends nothing once it is canceled', async () => {
     const subject = new Subject()
     subject.ask(1n)
     subject.cancel()

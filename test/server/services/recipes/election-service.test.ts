@@ -79,7 +79,7 @@ describe('the Election service', () => {
     expect(await bench.keys('e')).toEqual(['e/1'])
   })
 
-  test('a waiting candidate drops out when its call is cancelled, but the leader stays', async () => {
+  test('a waiting candidate drops out when its call is canceled, but the leader stays', async () => {
     await start(1, 2, 3)
     const [, second, third] = await campaignInTurn(1, 2, 3)
     second?.caller.goAway()
@@ -204,7 +204,7 @@ describe('the Election service', () => {
     expect(observer.failed).toBeUndefined()
   })
 
-  test('a cancelled observer leaves nothing behind, and a stop ends the others', async () => {
+  test('a canceled observer leaves nothing behind, and a stop ends the others', async () => {
     await start(1)
     await campaignInTurn(1)
     const [first, second] = [bench.observe('e'), bench.observe('nobody')]

@@ -1,4 +1,4 @@
-/** Checks locks and elections with random callers against a queue modelled as a plain list. */
+/** Checks locks and elections with random callers against a queue modeled as a plain list. */
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'

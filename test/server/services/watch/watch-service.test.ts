@@ -339,7 +339,7 @@ describe('a client that does not read', () => {
 })
 
 describe('the end of a call', () => {
-  test('a cancelled call loses its watches', async () => {
+  test('a canceled call loses its watches', async () => {
     const setting = new Setting()
     const client = new Client(setting.service)
     client.create()

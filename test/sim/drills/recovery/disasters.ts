@@ -1,4 +1,6 @@
-/** The disasters of a recovery drill. Each ends its own cause, and leaves the rest to the operator. */
+/**
+ * The disasters of a recovery drill. Each ends its own cause, and leaves the rest to the operator.
+ */
 
 import { claimRepository, OWNER_PREFIX } from '../../../../src/backup/ownership/ownership.ts'
 import { REPOSITORY_RECORD } from '../../../../src/backup/ownership/repository-record.ts'
@@ -49,7 +51,10 @@ export const DISASTERS = {
   pausedOriginal,
 }
 
-/** Kills, stops or freezes the leader or any member, moves the leadership, or ends the backup's thread. */
+/**
+ * Kills, stops or freezes the leader or any member, moves the leadership, or ends the backup's
+ * thread.
+ */
 async function upset({ stage, site, operator }: Scene): Promise<void> {
   const { random } = stage
   const machine = victimOf(stage, site)
@@ -162,7 +167,10 @@ async function usersChangeLast(scene: Scene): Promise<void> {
   workload.isPaused = false
 }
 
-/** Another cluster has the backup flags, with other addresses and, unless it is the default, another token. */
+/**
+ * Another cluster has the backup flags, with other addresses and, unless it is the default, another
+ * token.
+ */
 async function copiedFlags(scene: Scene): Promise<void> {
   const { stage, site } = scene
   const { random } = stage
@@ -180,7 +188,10 @@ async function copiedFlags(scene: Scene): Promise<void> {
   })
 }
 
-/** A twin with the same token starts without data again and again, while the original crashes and restarts. */
+/**
+ * A twin with the same token starts without data again and again, while the original crashes and
+ * restarts.
+ */
 async function copiedToken(scene: Scene): Promise<void> {
   const { stage, site } = scene
   const isNamed = site.flags.token !== DEFAULT_TOKEN
@@ -197,7 +208,10 @@ async function copiedToken(scene: Scene): Promise<void> {
   })
 }
 
-/** A cluster starts from copies of the volumes that are over a minute old, and outlasts the next disaster. */
+/**
+ * A cluster starts from copies of the volumes that are over a minute old, and outlasts the next
+ * disaster.
+ */
 async function oldCopy(scene: Scene): Promise<void> {
   const { stage, laws, workload } = scene
   // Without writes, the copy has all the data of the original.
@@ -216,7 +230,9 @@ async function oldCopy(scene: Scene): Promise<void> {
   })
 }
 
-/** A copy that starts at once cannot be told from the original, so either may keep the repository. */
+/**
+ * A copy that starts at once cannot be told from the original, so either may keep the repository.
+ */
 async function freshCopy(scene: Scene): Promise<void> {
   const { stage, laws, probe } = scene
   const staging = copyOfVolumes(scene)
@@ -291,7 +307,10 @@ async function returningDisks(scene: Scene): Promise<void> {
   if (stage.random.oneIn(2)) await operator.followSuccessor()
 }
 
-/** The operator undoes the last writes, and the new cluster may be lost before or soon after its start. */
+/**
+ * The operator undoes the last writes, and the new cluster may be lost before or soon after its
+ * start.
+ */
 async function undo(scene: Scene): Promise<void> {
   const { stage, site, operator } = scene
   const { random } = stage
@@ -306,7 +325,10 @@ async function undo(scene: Scene): Promise<void> {
   return random.oneIn(4) ? site.start() : loseAll(scene)
 }
 
-/** The folder is copied to a new disk, which is mounted over the old files. Then that mount goes missing. */
+/**
+ * The folder is copied to a new disk, which is mounted over the old files. Then that mount goes
+ * missing.
+ */
 async function movedFolder(scene: Scene): Promise<void> {
   const { stage, site } = scene
   const isStopped = stage.random.oneIn(2)

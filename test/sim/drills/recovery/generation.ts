@@ -1,4 +1,7 @@
-/** The drill's own record of the data that its clusters have had, and that their repositories have stored. */
+/**
+ * The drill's own record of the data that its clusters have had, and that their repositories have
+ * stored.
+ */
 
 import { createHash } from 'node:crypto'
 import type { AuthState } from '../../../../src/auth/auth-state.ts'
@@ -8,11 +11,16 @@ import type { AppliedState } from '../../../../src/server/member-view.ts'
 /** The stored record of each key. */
 export type Keys = ReadonlyMap<string, Uint8Array>
 
-/** A cluster as its clients know it: one generation after another, each restored from an earlier one. */
+/**
+ * A cluster as its clients know it: one generation after another, each restored from an earlier
+ * one.
+ */
 export class Line {
   readonly name: string
   readonly generations: Generation[] = []
-  /** The newest state that any repository has stored, or the one that the operator has chosen since. */
+  /**
+   * The newest state that any repository has stored, or the one that the operator has chosen since.
+   */
   saved: SavedPoint | undefined
   /** The operator has undone everything that this point's generation wrote after it. */
   undoneAfter: SavedPoint | undefined
@@ -44,7 +52,9 @@ export class Generation {
   readonly clusterId: string
   /** By revision: the digest of all keys, and the time of the write. */
   readonly states = new Map<number, { readonly digest: string; readonly atMs: number }>()
-  /** By revision: the time that the cluster has recorded for it, if a leader was seen to have one. */
+  /**
+   * By revision: the time that the cluster has recorded for it, if a leader was seen to have one.
+   */
   readonly stamps = new Map<number, number>()
   readonly moments: Moment[] = []
   revision: number

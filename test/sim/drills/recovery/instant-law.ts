@@ -1,6 +1,7 @@
 /**
- * Law 11: at every instant that a backup offers, `--at` gives the keys that the cluster had then. The
- * law keeps copies of the repositories, and reads them after the drill, so it changes no schedule.
+ * Law 11: at every instant that a backup offers, `--at` gives the keys that the cluster had then.
+ * The law keeps copies of the repositories, and reads them after the drill, so it changes no
+ * schedule.
  */
 
 import type { BackupStore } from '../../../../src/backup/stores/backup-store.ts'
@@ -24,7 +25,9 @@ import type { Stage } from './stage.ts'
 /** A copy is made after this many files, and after the first file that follows an outage. */
 const FILES_PER_COPY = 10
 const INSTANTS_PER_PERIOD = 8
-/** The members' clocks differ by up to two seconds, and a deposed leader notices it a second later. */
+/**
+ * The members' clocks differ by up to two seconds, and a deposed leader notices it a second later.
+ */
 const END_ERROR_MS = 3000
 
 export class InstantLaw {

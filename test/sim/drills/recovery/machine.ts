@@ -1,4 +1,6 @@
-/** A machine with a volume and a mount. Its service manager starts the member again when it exits. */
+/**
+ * A machine with a volume and a mount. Its service manager starts the member again when it exits.
+ */
 
 import type { Config } from '../../../../src/config/config.ts'
 import { MemberRun, type RunParts, type Serving } from './member-run.ts'

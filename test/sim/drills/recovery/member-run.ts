@@ -1,4 +1,7 @@
-/** One run of a member's process. It starts in the order of `src/main/start-attempt.ts`, without sockets. */
+/**
+ * One run of a member's process. It starts in the order of `src/main/start-attempt.ts`, without
+ * sockets.
+ */
 
 import type { BackupStore } from '../../../../src/backup/stores/backup-store.ts'
 import { assert } from '../../../../src/base/assert.ts'

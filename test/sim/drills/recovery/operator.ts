@@ -65,7 +65,9 @@ export class Operator {
     await dropTimelines(repository, catalog, planDrop(catalog, timeline), () => undefined)
   }
 
-  /** Gives up the data of a cluster that was replaced, and runs the restore that its leader advises. */
+  /**
+   * Gives up the data of a cluster that was replaced, and runs the restore that its leader advises.
+   */
   async followSuccessor(): Promise<void> {
     const { leader } = this.#site
     if (leader === undefined) return
@@ -73,7 +75,10 @@ export class Operator {
     if (offered.length > 0) await this.#restoreAsAdvised(leader, offered)
   }
 
-  /** Stops the cluster, and restores one member. Resolves with false if the repository lacks the state. */
+  /**
+   * Stops the cluster, and restores one member. Resolves with false if the repository lacks the
+   * state.
+   */
   async restore(machine: Machine, target: BackupTarget): Promise<boolean> {
     const site = this.#site
     site.kill()
@@ -86,7 +91,9 @@ export class Operator {
     return true
   }
 
-  /** With a folder on each disk, no single repository needs to have both the newest keys and users. */
+  /**
+   * With a folder on each disk, no single repository needs to have both the newest keys and users.
+   */
   async #restoreAsAdvised(machine: Machine, offered: readonly BackupTarget[]): Promise<void> {
     const site = this.#site
     const isShared = new Set(site.repositories).size === 1

@@ -1,4 +1,7 @@
-/** Laws 9 and 10, judged only by the writes that clients get through and the files that reach a repository. */
+/**
+ * Laws 9 and 10, judged only by the writes that clients get through and the files that reach a
+ * repository.
+ */
 
 import type { Generation } from './generation.ts'
 import type { Serving } from './member-run.ts'

@@ -1,6 +1,6 @@
 /**
- * A drill of repositories and restores: real members start, back up and restore themselves through some
- * minutes of disasters in virtual time. The seed decides everything.
+ * A drill of repositories and restores: real members start, back up and restore themselves through
+ * some minutes of disasters in virtual time. The seed decides everything.
  */
 
 import { rmSync } from 'node:fs'

@@ -3,11 +3,12 @@
  * the drill saw it commit, and its repositories store. `loss-probe.ts` checks law 7,
  * `owner-law.ts` laws 9 and 10, and `instant-law.ts` the last.
  *
- * 6. A restore by itself serves the newest saved state that the operator has not undone, or refuses. A
- *    cluster never changes an unrelated cluster's backup.
+ * 6. A restore by itself serves the newest saved state that the operator has not undone, or
+ *    refuses. A cluster never changes an unrelated cluster's backup.
  * 7. If every check is green, a total loss at that moment restores.
  * 8. No revision is used twice for different data.
- * 9. A replaced cluster saves nothing. If it was down as a whole then, it does not serve its old state.
+ * 9. A replaced cluster saves nothing. If it was down as a whole then, it does not serve its old
+ *    state.
  * 10. Whatever another cluster or a person does to the repository, a serving cluster keeps serving.
  * 11. At every instant that a backup offers, `--at` gives the keys that the cluster had then.
  */
@@ -51,7 +52,10 @@ export class RecoveryLaws implements SiteEvents {
     return line
   }
 
-  /** The site cannot be told from the original, so it may restore that one's data and use its repository. */
+  /**
+   * The site cannot be told from the original, so it may restore that one's data and use its
+   * repository.
+   */
   onRehearsal(site: Site): void {
     this.#rehearsals.add(site)
   }
@@ -156,7 +160,9 @@ export class RecoveryLaws implements SiteEvents {
     )
   }
 
-  /** A watcher is told to reload only if the restore has compacted beyond the revisions that it saw. */
+  /**
+   * A watcher is told to reload only if the restore has compacted beyond the revisions that it saw.
+   */
   #beginWith(site: Site, { checkpoint, keys }: RestoredData): Generation {
     const { clusterId, revision, compactedRevision } = checkpoint
     const line = this.lineOf(site)

@@ -33,7 +33,10 @@ export class Repository extends MemoryStore {
 
 export class Mount {
   repository: Repository
-  /** The folder on which the repository is mounted. It is empty, unless the backup has moved from there. */
+  /**
+   * The folder on which the repository is mounted. It is empty, unless the backup has moved from
+   * there.
+   */
   point: Repository
   isMounted = true
   /** Every call fails. */
@@ -59,7 +62,9 @@ export interface RepositoryChange {
   readonly path?: string
 }
 
-/** One process's view of its mount. Each call takes time, so disasters strike between two of them. */
+/**
+ * One process's view of its mount. Each call takes time, so disasters strike between two of them.
+ */
 export class MountedStore extends MemoryStore {
   readonly #stage: Stage
   readonly #mount: Mount
@@ -116,7 +121,8 @@ export class MountedStore extends MemoryStore {
     const wasMounted = this.#checked === this.#mount.repository
     const repository = await this.#reach()
     if (this.#mount.isReadOnly) throw denial('EROFS')
-    // No check can stop a file whose mount goes away while it is written. It is not part of the backup.
+    // No check can stop a file whose mount goes away while it is written. It is not part of the
+    // backup.
     const isStray = wasMounted && repository === this.#mount.point
     if (isStray) this.#checked = undefined
     else this.#report({ ...file, repository })

@@ -17,7 +17,10 @@ const ROUTINE =
 
 export class Stage {
   readonly world: World
-  /** Chooses the disasters. Nothing else draws from it, so a seed keeps them when the product changes. */
+  /**
+   * Chooses the disasters. Nothing else draws from it, so a seed keeps them when the product
+   * changes.
+   */
   readonly random: SeededRandom
   /** Chooses latencies, ids and the clients' requests. */
   readonly noise: SeededRandom
