@@ -243,12 +243,12 @@ for (const { name, needs, start } of SERVERS) {
       const { connections } = relay
       const tenant = db.namespace(prefix)
       const [lock, own] = [await take(db, '/tenants'), await take(tenant, '/tenants')]
-      await db.put(neighbour, 'kept', { lock: own })
+      await db.put(neighbor, 'kept', { lock: own })
       await tenant.namespace('in/').put('a', '', { lock })
       await tenant.put('', '')
       expect(await keysOf(tenant, '')).toEqual(['', own.key, 'in/a'])
       expect((await tenant.deleteAll({ lock })).deleted).toBe(3)
-      expect([(await db.get(neighbour))?.value, relay.connections]).toEqual(['kept', connections])
+      expect([(await db.get(neighbor))?.value, relay.connections]).toEqual(['kept', connections])
       await Promise.all([lock.finish(), own.finish()])
       await db.close()
       expect(await codeOf(tenant.get('a'))).toBe('ERR_CLOSED')
