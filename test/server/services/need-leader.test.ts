@@ -6,7 +6,7 @@ import { ManualClock } from '../support/doubles.ts'
 test.each([
   [false, 1],
   [true, 0],
-])('a stream that is already canceled (%s) is cut off %i times', (canceled, times) => {
+])('a stream that is already canceled (%s) is cut off %i times', (cancelled, times) => {
   const clock = new ManualClock()
   const needLeader = new NeedLeader(clock, 1000)
   const responses = { send: vi.fn(), onDrain: vi.fn(), end: vi.fn(), fail: vi.fn() }
