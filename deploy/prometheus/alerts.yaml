@@ -101,11 +101,18 @@ groups:
         expr: >-
           quorate_tls_certificate_expiry_timestamp_seconds{job=~".*quorate.*"} - time() < clamp_max(0.2 *
           (quorate_tls_certificate_expiry_timestamp_seconds - quorate_tls_certificate_start_timestamp_seconds), 2592000)
-          unless quorate_tls_certificate_expiry_timestamp_seconds{role="trusted"} < time()
+          unless quorate_tls_certificate_expiry_timestamp_seconds < time()
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: 'the certificate "{{ $labels.subject }}" on the {{ $labels.port }} port of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
+          runbook: docs/outages.md#expired-certificates
+
+      - alert: QuorateCertificateExpiring
+        expr: quorate_tls_certificate_expiry_timestamp_seconds{job=~".*quorate.*", role!="trusted"} < time()
+        labels: { severity: critical }
+        annotations:
+          summary: 'the certificate "{{ $labels.subject }}" on the {{ $labels.port }} port of {{ $labels.instance }} has expired'
           runbook: docs/outages.md#expired-certificates
 
       - alert: QuorateCertificateReloadFailed
@@ -126,12 +133,12 @@ groups:
           summary: 'the disk of {{ $labels.instance }} took over 128 ms for {{ $value }} syncs in 5 minutes'
           runbook: docs/outages.md#the-cluster-is-slow
 
-      # A member that lacks CPU time also answers late.
+      # A member that lacks CPU time also answers late, and may even miss its scrapes.
       - alert: QuorateSlowNetwork
         expr: >-
           quorate_peer_round_trip_seconds{job=~".*quorate.*"}
           > on (job, instance) group_left quorate_peer_round_trip_limit_seconds
-          unless on (job) (quorate_cpu_throttled_ratio >= 0.25 or quorate_stalled_ratio >= 0.5)
+          unless on (job) (quorate_cpu_throttled_ratio >= 0.25 or quorate_stalled_ratio >= 0.5 or up == 0)
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -250,11 +257,13 @@ groups:
           summary: 'the continuous backup at {{ $labels.instance }} is behind or not running'
           runbook: docs/outages.md#the-backup-fails
 
+      # A member reports whether its job is failing now. For "quorate backup", the counter must do.
       - alert: QuorateBackupFailing
         expr: >-
           max by (job, instance) (quorate_job_failing_seconds{name=~"backup|backup-check"}) > 0
           or on (job, instance) (increase(quorate_backup_failures_total[10m]) > 0
-          unless changes(quorate_backup_last_success_timestamp_seconds[10m]) > 0)
+          unless changes(quorate_backup_last_success_timestamp_seconds[10m]) > 0
+          unless on (job, instance) quorate_job_failing_seconds)
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -15,7 +15,7 @@ const WINDOW_BYTES = 8 * 1024 * 1024
 /** Node resets streams beyond this many megabytes. The queue of calls bounds the memory instead. */
 const NO_MEMORY_LIMIT = 2 ** 32 - 1
 
-export interface Dialed {
+export interface DialedSession {
   readonly session: ClientHttp2Session
   readonly endpoint: string
   /** Makes the next dial try this server last. */
@@ -41,7 +41,7 @@ export class Dialer {
    * Throws a DialError if no server answers. Aborting `signal` closes the socket, during the dial
    * or after it: destroying the session would wait for a silent server to take the unsent bytes.
    */
-  async dial(signal: AbortSignal): Promise<Dialed> {
+  async dial(signal: AbortSignal): Promise<DialedSession> {
     const { dialTimeoutMs, flagNames } = this.#options
     const headStartMs = dialTimeoutMs * HEAD_START_SHARE
     const { route, result, address } = await staggeredRace(

@@ -190,11 +190,19 @@ const MEMBER_CASES: readonly AlertCase[] = [
     100 * doctor.CERTIFICATE_NOTICE_SHARE + 0.1,
     (days) => certificate('own', days - 100, days),
   ),
-  when('a certificate that has expired', certificate('own', -365, -1), 'CertificateExpiring'),
+  {
+    ...when('a certificate that has expired', certificate('own', -365, -1), 'CertificateExpiring'),
+    severities: ['critical'],
+  },
   when('a retired CA', certificate('trusted', -365, -1)),
   ...atLeast('SlowDisk', doctor.MIN_SLOW_SYNCS, (slow) => syncs(slow, 10)),
   ...above('SlowDisk', doctor.MAX_SLOW_SHARE, (share) => syncs(1000 * share, 1000)),
   ...above('SlowNetwork', 0.15, roundTrip),
+  when(
+    'a slow answer of a member that misses its scrapes',
+    { ...roundTrip(2), ...down(2) },
+    'MemberDown',
+  ),
   ...atLeast('FolderQuotaLow', doctor.QUOTA_WARNING, (share) => ({
     [ofPod('quorate_folder_quota_used_ratio', 0, ', resource="bytes"')]: steady(share),
   })),
@@ -257,6 +265,12 @@ const BACKUP_CASES: readonly AlertCase[] = [
   ...['backup', 'backup-check'].map((name) =>
     when(`a failing ${name}`, { ...SERVER_BACKUP, [failing(name)]: rising(60) }, 'BackupFailing'),
   ),
+  when("a member's backup that works again, before its next snapshot", {
+    ...SERVER_BACKUP,
+    [ofPod('quorate_job_failing_seconds', 0, ', name="backup"')]: steady(0),
+    [ofPod(FAILURES)]: '0x40 1+1x14 15x20',
+    [ofPod(LAST_SUCCESS)]: steady(0),
+  }),
   when('one failed backup', {
     [ofBackup(FAILURES)]: '0x45 1x20',
     [ofBackup(LAST_SUCCESS)]: steady(0),

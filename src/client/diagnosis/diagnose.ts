@@ -2,14 +2,14 @@
 
 import { backupSummary, type BackupSummary } from './backup-summary.ts'
 import { clients } from './client-rules.ts'
-import type { ClusterFacts } from './facts.ts'
+import type { ClusterFacts, ServerFacts } from './facts.ts'
 import { folders } from './folder-rules.ts'
 import { cpu, files, network, space } from './host-rules.ts'
 import { jobs } from './job-rules.ts'
 import { identity, lag, leader, reachability, standby, versions, voters } from './member-rules.ts'
 import { access, certificates } from './security-rules.ts'
 import { alarms, compaction, disk, quota, schemas } from './storage-rules.ts'
-import type { Gap, Problem } from './verdict.ts'
+import { memberName, type Gap, type Problem } from './verdict.ts'
 
 /** Scripts rely on these names. */
 const RULES = {
@@ -50,7 +50,11 @@ export interface Diagnosis {
   readonly backup: BackupSummary | undefined
 }
 
-export function diagnose(facts: ClusterFacts): Diagnosis {
+export function diagnose(given: ClusterFacts): Diagnosis {
+  // Doctor and the console find the members in different orders, but must lead with one finding.
+  const nameOf = (server: ServerFacts): string => memberName(given, server.memberId) ?? ''
+  const servers = given.servers.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b), 'en'))
+  const facts = { ...given, servers }
   const verdicts = Object.entries(RULES).flatMap(([check, rule]) =>
     rule(facts).map((verdict) => ({ check: check as Check, ...verdict })),
   )

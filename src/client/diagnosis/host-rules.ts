@@ -14,6 +14,7 @@ import {
   warning,
   type Problem,
   type Rule,
+  type Verdict,
 } from './verdict.ts'
 
 export const cpu = eachHost(({ throttledShare, stalledShare }, name) => {
@@ -30,8 +31,11 @@ export const cpu = eachHost(({ throttledShare, stalledShare }, name) => {
   )
 })
 
-/** A member that lacks CPU time also answers late, so the network is judged only without one. */
-export function network(facts: ClusterFacts): Problem[] {
+/**
+ * A member that lacks CPU time also answers late, and may be too slow to report that. So the
+ * network gets the blame only if every member has responded, and has enough CPU time.
+ */
+export function network(facts: ClusterFacts): Verdict[] {
   if (cpu(facts).length > 0) return []
   const slowMs = new Map<string, number>()
   for (const server of facts.servers) {
@@ -43,6 +47,8 @@ export function network(facts: ClusterFacts): Problem[] {
     }
   }
   if (slowMs.size === 0) return []
+  if (facts.servers.some(({ metrics }) => !metrics.ok))
+    return [{ reason: 'round trips are slow, but a member that does not respond may be the cause' }]
   const links = [...slowMs]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([link, ms]) => `${grouped(Math.round(ms))} ms between ${link}`)
@@ -59,7 +65,7 @@ export const files = eachHost(({ lostFiles }, name) => {
   if (lostFiles === 0) return undefined
   return critical(
     `${name} has lost ${counted(lostFiles, 'file')} of its data directory, and will not start again.`,
-    'Do not restart it. Run "quorate snapshot save" now, and stop whatever deletes files there, such as a cleanup of *.log. ' +
+    'Do not restart it. Run "quorate snapshot save" now, with one endpoint, and stop whatever deletes files there, such as a cleanup of *.log. ' +
       'Then replace the affected members, one at a time. Its log names the file.',
   )
 })

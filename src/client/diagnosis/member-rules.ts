@@ -83,7 +83,7 @@ function adviceFor(reason: string, isAnyUp: boolean): string {
   if (reason.includes(REFUSED) || isRefusal(new Error(reason), 'short-of-memory'))
     return 'It is running. Read its log, or run "quorate clients" as a user or with a certificate that no application shares.'
   return isAnyUp
-    ? 'Check that it runs and that this machine may connect to it. Replace a member that is lost.'
+    ? 'Check that it runs, that it gets CPU time, and that this machine may connect to it. Replace a member that is lost.'
     : 'Check that the server runs, and that --endpoints and the TLS flags are right. Its log says if it is waiting for a quorum.'
 }
 

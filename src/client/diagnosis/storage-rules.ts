@@ -104,7 +104,7 @@ export function compaction({ servers }: ClusterFacts): Verdict[] {
     return [{ reason: isUp ? reason : 'no response' }]
   }
   if (newest.standby === 'following') return [{ reason: 'a standby compacts when its source does' }]
-  if (servers.every(({ metrics }) => metrics.ok && metrics.value.hasAutoCompaction)) return []
+  if (servers.every(({ metrics }) => !metrics.ok || metrics.value.hasAutoCompaction)) return []
   const { revision, compacted } = newest
   const advice =
     'History grows until it fills the quota. Unless a client compacts it, as Kubernetes does, ' +

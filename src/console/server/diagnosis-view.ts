@@ -70,7 +70,7 @@ export class DiagnosisView {
 
   async #gather(): Promise<Round> {
     const { applier, raftNode, reports, clients, listening } = this.#ports
-    const members = applier.membership.members.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    const { members } = applier.membership
     const { leader, commit } = raftNode.status()
     const committedIndex = (await reports.of(leader))?.commitIndex ?? commit
     const servers = await Promise.all(

@@ -66,6 +66,9 @@ export class Rotation {
     const value = Buffer.from(JSON.stringify({ by, reason, since: new Date().toISOString() }))
     for (;;) {
       const found = await this.#find()
+      // Without a new reason, the existing mark says more than a new one would.
+      const isDisabled = found.keys.length > 0 && found.keys.every((key) => found.disabled.has(key))
+      if (isDisabled && reason === '') return undefined
       const objection = this.#objection(found)
       if (objection !== undefined && !isForced) {
         throw new ClientError('ERR_REFUSED', `${objection}; to disable it anyway, ${forceHint}`)

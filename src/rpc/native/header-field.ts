@@ -33,7 +33,6 @@ const KINDS: ReadonlyMap<string, FieldKind> = new Map([
   ['grpc-encoding', FIELD.ENCODING],
   ['content-length', FIELD.CONTENT_LENGTH],
   ['grpc-accept-encoding', FIELD.IGNORED],
-  ['accept-encoding', FIELD.IGNORED],
   // Connection-specific HTTP/1 fields (RFC 9113 §8.2.2).
   ['connection', FIELD.MALFORMED],
   ['proxy-connection', FIELD.MALFORMED],

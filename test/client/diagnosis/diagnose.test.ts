@@ -402,6 +402,7 @@ test.for<[string, Check[], Change[]]>([
     ['cpu'],
     [linkTo2(400), onHost({ stalledShare: 0.5 }), {}],
   ],
+  ['a slow answer of a member that cannot report', ['reachability'], [linkTo2(400), DOWN, {}]],
   ['a few stalls', [], [onHost({ stalledShare: 0.49 })]],
   [
     'a slow disk, and the lag that it causes',
@@ -415,6 +416,13 @@ test.for<[string, Check[], Change[]]>([
   ['a backup that is a minute behind', [], [lagging(60)]],
   ['a backup that is further behind', ['jobs'], [lagging(61)]],
   ['a long history that waits for its automatic compaction', [], [COMPACTING]],
+  ['the same while a member is down', ['reachability'], [COMPACTING, COMPACTING, DOWN]],
 ])('%s gives the findings %j', ([, checks, changes]) => {
   expect(diagnose(cluster(...changes)).findings.map(({ check }) => check)).toEqual(checks)
+})
+
+test('the findings do not depend on the order in which the members were found', () => {
+  const found = cluster(...[0.3, 0.9, 0.5].map((throttledShare) => onHost({ throttledShare })))
+  const reversed = { ...found, servers: found.servers.toReversed() }
+  expect(diagnose(reversed).findings).toEqual(diagnose(found).findings)
 })

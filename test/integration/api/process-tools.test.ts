@@ -1,6 +1,8 @@
 /** A member as the tools of a machine see it. */
 
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { connect } from 'node:http2'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { TestBed, type RunningServer } from '../../support/processes/test-bed.ts'
 
@@ -26,4 +28,13 @@ test.each([
   })
   expect(response.headers.get('content-encoding')).toBe(encoding)
   expect(await response.text()).toContain('\netcd_server_has_leader 1\n')
+})
+
+test('a scrape over HTTP/2 is compressed too', async ({ onTestFinished }) => {
+  const session = connect(member.clientUrl)
+  onTestFinished(() => session.destroy())
+  const request = session.request({ ':path': '/metrics', 'accept-encoding': 'gzip' })
+  expect(await once(request, 'response')).toContainEqual(
+    expect.objectContaining({ 'content-encoding': 'gzip' }),
+  )
 })

@@ -87,6 +87,7 @@ describe('a disabled instance', () => {
     const disabled = await quorate('service', 'disable', 'web/1', '--reason', 'a\nleak')
     expect(disabled).toEqual({ code: 0, stdout: 'web/1 is disabled\n', stderr: '' })
     await expectEverywhere('web', [2])
+    expect((await quorate('service', 'disable', 'web/1')).code, 'keeps the reason').toBe(0)
     const { stdout, stderr } = await quorate('service', 'list', 'web')
     expect(stdout).toBe('web/2 10.0.0.1:2\n')
     expect(stderr).toMatch(/^web\/1 10.0.0.1:1 {2}disabled by \S+ since [-\d]+ [:\d]+: a leak\n$/)
