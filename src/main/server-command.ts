@@ -176,6 +176,11 @@ function logMemoryBudget(memory: MemoryBudget, logger: Logger): void {
     'record-cache-mib': mib(memory.recordCacheBytes),
     'client-work-mib': mib(memory.workBytes),
   })
+  if (memory.totalBytes > memory.limitBytes) {
+    logger.warn(
+      '--memory-budget exceeds the memory that this member has, so it may get killed; lower it',
+    )
+  }
   if (memory.totalBytes >= BUDGET_BYTES_MIN) return
   logger.warn(`under load, a member may exceed a memory limit below ${mib(BUDGET_BYTES_MIN)} MiB`)
 }

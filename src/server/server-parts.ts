@@ -298,10 +298,14 @@ function buildAutoCompactor(
 
 function buildKeyMemory(
   { accounts, applier, proposer, raftNode, metrics }: Core,
-  { memory, heap = UNKNOWN_HEAP }: MemberOptions,
+  { options: { memory, heap = UNKNOWN_HEAP }, jobs }: PartsInput,
 ): KeyMemory {
+  const hasBackup = () => jobs.some(({ report }) => report.name === 'backup')
   const raiseAlarm = () => raiseSpaceAlarm(proposer, raftNode.memberId)
-  const keyMemory = new KeyMemory({ applier, heap, raiseAlarm, accounts }, memory.keyBytes)
+  const keyMemory = new KeyMemory(
+    { applier, heap, hasBackup, raiseAlarm, accounts },
+    memory.keyBytes,
+  )
   registerKeyMemory(metrics.registry, keyMemory)
   return keyMemory
 }
@@ -410,7 +414,7 @@ function buildBackground(core: Core, input: PartsInput): Background {
   })
   const leaseLoop = buildLeaseLoop(core, peers, options)
   const leaseClients = leaseLoop.clients
-  const keyMemory = buildKeyMemory(core, options)
+  const keyMemory = buildKeyMemory(core, input)
   const isConnected = (id: string): boolean => peers.activeSinceMs(id) !== undefined
   const memoryStop = new MemoryStop({
     applier,

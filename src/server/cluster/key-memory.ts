@@ -21,6 +21,7 @@ import { inBackground } from '../job.ts'
 export interface KeyMemoryPorts {
   readonly applier: Pick<Applier, 'store' | 'leases' | 'alarms'>
   readonly heap: HeapUsage
+  readonly hasBackup: () => boolean
   readonly raiseAlarm: () => Promise<unknown>
   readonly accounts: Pick<ClientAccounts, 'governor' | 'mayLease'>
 }
@@ -31,6 +32,11 @@ const LEASED_KEY_BYTES = 80
 const TOMBSTONE_BYTES = 144
 /** The lease's own copy of the key is freed meanwhile. */
 const LEASED_TOMBSTONE_BYTES = 80
+/**
+ * The leader's backup copies a deletion as one revision, with several objects for each key on two
+ * threads. Until it has done so, each key takes this much, as measured.
+ */
+const COPIED_DELETION_BYTES = 1024
 const DELETION_SHARE = 1 / 8
 /** A store that is far beyond its limit can still delete this much between two compactions. */
 const DELETION_SHARE_MIN = 1 / 128
@@ -98,9 +104,8 @@ export class KeyMemory {
   get deletableKeys(): number {
     this.#noteCompaction()
     const { size, liveCount } = this.#ports.applier.store.index
-    const grantedKeys = Math.floor((this.#alarmBytes * DELETION_SHARE_MIN) / TOMBSTONE_BYTES)
     const deletedKeys = Math.max(0, size - liveCount - this.#kept.keys)
-    return Math.max(this.#deletableBeside(this.#usedBytes), grantedKeys - deletedKeys)
+    return Math.max(this.#deletableBeside(this.#usedBytes), this.#grantedKeys - deletedKeys)
   }
 
   /** No alarm stops the entries that are already committed, as in a replay. */
@@ -165,9 +170,18 @@ export class KeyMemory {
    * free.
    */
   #deletableBeside(usedBytes: number): number {
-    const realBytes = this.#estimate + Math.max(0, this.#ports.accounts.governor.keyRoomBytes)
-    const limitBytes = Math.min(this.#alarmBytes, realBytes) * (1 + DELETION_SHARE)
-    return Math.floor((limitBytes - usedBytes) / TOMBSTONE_BYTES)
+    const { accounts, hasBackup } = this.#ports
+    const roomBytes = Math.max(0, accounts.governor.keyRoomBytes)
+    const limitBytes = Math.min(this.#alarmBytes, this.#estimate + roomBytes) * (1 + DELETION_SHARE)
+    const copiedKeys = hasBackup()
+      ? Math.max(roomBytes / COPIED_DELETION_BYTES, this.#grantedKeys)
+      : Infinity
+    return Math.floor(Math.min((limitBytes - usedBytes) / TOMBSTONE_BYTES, copiedKeys))
+  }
+
+  /** A deletion of this many keys needs no free memory. */
+  get #grantedKeys(): number {
+    return Math.floor((this.#alarmBytes * DELETION_SHARE_MIN) / TOMBSTONE_BYTES)
   }
 
   /** The tombstones of a large deletion reach the heap only while its records are written. */

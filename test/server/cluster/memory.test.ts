@@ -5,6 +5,7 @@ import { memoryStopOf } from '../../../src/client/memory-stop.ts'
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/generated/etcdserverpb.ts'
 import { memoryBudgetOf } from '../../../src/memory/budget.ts'
 import type { Applier } from '../../../src/server/apply/applier.ts'
+import { Supervisor } from '../../../src/server/supervisor.ts'
 import { FakeProcess } from '../../memory/doubles.ts'
 import { GuardedServer, PASSWORDS } from '../services/auth/support/identities.ts'
 import { compact, contents, grant, put, remove } from '../support/client.ts'
@@ -153,8 +154,8 @@ describe('the memory of keys and leases', () => {
     const options = { memory: { ...MEMORY, keyBytes: 22_000 } }
     const keyAt = (n: number): string => String(100 + n).padEnd(95, 'k')
 
-    async function start() {
-      const cluster = await TestCluster.start({ size: 1, options })
+    async function start(more = {}) {
+      const cluster = await TestCluster.start({ size: 1, options: { ...options, ...more } })
       const member = await cluster.leader()
       for (let n = 0; n < 100; n++) await cluster.run(put(member, keyAt(n), ''))
       const del = (from: number, to: number) =>
@@ -175,6 +176,18 @@ describe('the memory of keys and leases', () => {
       await cluster.advance(1000)
       await cluster.run(del(56, 100))
       expect(await cluster.run(contents(member))).toEqual([])
+    })
+
+    test('with a backup, also needs real memory for its copy of a deletion', async () => {
+      const process = new FakeProcess(30 * 1024, { limitBytes: 320_000 })
+      const { cluster, member, del } = await start({ governor: process.governor })
+      await cluster.run(del(0, 40))
+      await cluster.run(compact(member, member.server.view.applier.store.currentRevision))
+      const job = { name: 'backup', isDue: () => false, run: async () => undefined }
+      member.server.jobs.push(new Supervisor(job, member.server.view.clock, recordingLogger()))
+      await cluster.advance(1000)
+      expect(await cluster.refusal(del(40, 80))).toContain('there is room for 30 more')
+      await cluster.run(del(40, 70))
     })
 
     test('counts the deletions of a transaction, nested ones too', async () => {
