@@ -207,7 +207,7 @@ print(JsonStrictValidator(SchemaVersion.V1_6).validate_str(sys.argv[1]))`
     test('for a program that is not Node', () => expectRefusal(['--node', 'true'], /is not Node/))
 
     test("without Node's license", () => {
-      expectRefusal(['--node-license', join(folder, 'absent')], /cannot find the licence/)
+      expectRefusal(['--node-license', join(folder, 'absent')], /cannot find the license/)
     })
 
     test('for an output folder that has other files', () => {

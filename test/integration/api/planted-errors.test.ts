@@ -168,7 +168,7 @@ test.each([
   ['Raft', 'RawNode.propose', 'KV.Put', { key: KEY }],
   ['the applier', 'WriteTransaction.put', 'KV.Put', { key: KEY }],
   ['the store', 'RecordCache.add', 'KV.Range', { key: KEY, serializable: true }],
-  ['the watch hub', 'WatchHub.#file', 'Watch.Watch', { create_request: { key: KEY } }],
+  ['the watch hub', 'WatchHub.#classify', 'Watch.Watch', { create_request: { key: KEY } }],
   ['the leases', 'Lessor.#queueCheckpoint', 'Lease.LeaseKeepAlive', { ID: 7 }],
   ['the ledger', 'Balance.#post', 'KV.Range', { key: KEY }],
 ])('an exception in %s stops the member', async (_part, place, method, request) => {

@@ -38,3 +38,11 @@ test('a scrape over HTTP/2 is compressed too', async ({ onTestFinished }) => {
     expect.objectContaining({ 'content-encoding': 'gzip' }),
   )
 })
+
+test('warns only of a budget above the memory that the member has', async () => {
+  const warning = '--memory-budget exceeds the memory'
+  const args = ['--memory-limit=256MiB', '--memory-budget=512MiB']
+  const overdrawn = await bed.startQuorate({ args })
+  expect(overdrawn.output).toContain(warning)
+  expect(member.output).not.toContain(warning)
+})
