@@ -10,7 +10,7 @@ const ACCEPTED = { programBytes: 24 * MIB, share: 0.8 }
  * The higher limit for stored keys that a member loads at startup. Earlier releases accepted keys
  * until the heap was full, and their data must still open.
  */
-const LOADED = { programBytes: 18 * MIB, share: 0.95 }
+const LOADED = { programBytes: 20 * MIB, share: 0.95 }
 /**
  * V8 also aborts once a heap is 80% full, if collections then take most of the time. Their time
  * grows with the number of objects, so each key or lease keeps some of the heap free.
