@@ -1,4 +1,7 @@
-/** `node scripts/install-node.mjs shipped|oldest`: installs that Node if needed, and prints its folder. */
+/**
+ * `node scripts/install-node.mjs shipped|oldest`: installs that Node if needed, and prints its
+ * folder.
+ */
 
 import { join } from 'node:path'
 import { installPackages } from './programs/installer.mjs'
