@@ -43,6 +43,6 @@ test('warns only of a budget above the memory that the member has', async () => 
   const warning = '--memory-budget exceeds the memory'
   const args = ['--memory-limit=256MiB', '--memory-budget=512MiB']
   const overdrawn = await bed.startQuorate({ args })
-  expect(overdrawn.output).toContain(warning)
-  expect(member.output).not.toContain(warning)
+  expect(overdrawn.child.output).toContain(warning)
+  expect(member.child.output).not.toContain(warning)
 })
