@@ -36,7 +36,7 @@ const LEASED_TOMBSTONE_BYTES = 80
  * The leader's backup copies a deletion as one revision, with several objects for each key on two
  * threads. Until it has done so, each key takes this much, as measured.
  */
-const COPIED_DELETION_BYTES = 1024
+const COPIED_DELETION_BYTES = 870
 const DELETION_SHARE = 1 / 8
 /** A store that is far beyond its limit can still delete this much between two compactions. */
 const DELETION_SHARE_MIN = 1 / 128

@@ -179,7 +179,7 @@ describe('the memory of keys and leases', () => {
     })
 
     test('with a backup, also needs real memory for its copy of a deletion', async () => {
-      const process = new FakeProcess(30 * 1024, { limitBytes: 320_000 })
+      const process = new FakeProcess(30 * 870, { limitBytes: 320_000 })
       const { cluster, member, del } = await start({ governor: process.governor })
       await cluster.run(del(0, 40))
       await cluster.run(compact(member, member.server.view.applier.store.currentRevision))
