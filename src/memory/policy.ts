@@ -102,6 +102,8 @@ export function shareLeft(addressBytes: number, nameBytes: number, roomBytes: nu
 export class MemoryPolicy {
   isTight = false
   readonly stepBytes: number
+  /** The part of the limit that neither clients nor keys may take. */
+  readonly marginBytes: number
   readonly pacing: GarbagePacing
   readonly #limits: MemoryLimits
   /** The bytes that clients, and that keys, can safely add, by the latest sample. */
@@ -134,6 +136,7 @@ export class MemoryPolicy {
   constructor(limits: MemoryLimits) {
     this.#limits = limits
     this.stepBytes = Math.min(limits.limitBytes, limits.heapLimitBytes) / STEPS
+    this.marginBytes = (limits.limitBytes * MARGIN_STEPS) / STEPS
     this.pacing = new GarbagePacing(limits)
   }
 
@@ -142,7 +145,7 @@ export class MemoryPolicy {
     const { limitBytes, heapLimitBytes, marginBytesMin = 0 } = this.#limits
     const unusedBytes =
       limitBytes - residentBytes - socketBytes - use.connections * SOCKET_KERNEL_BYTES
-    const forKeys = unusedBytes - (limitBytes * MARGIN_STEPS) / STEPS
+    const forKeys = unusedBytes - this.marginBytes
     const inHeap = heapLimitBytes * USABLE_HEAP_SHARE - heapBytes
     assert(!Number.isNaN(forKeys + inHeap), 'a sample consists of numbers')
     this.#heapPeakBytes = Math.max(this.#heapPeakBytes, heapPageBytes)

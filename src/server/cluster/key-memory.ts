@@ -34,9 +34,9 @@ const TOMBSTONE_BYTES = 144
 const LEASED_TOMBSTONE_BYTES = 80
 /**
  * The leader's backup copies a deletion as one revision, with several objects for each key on two
- * threads. Until it has done so, each key takes this much, as measured.
+ * threads. Until it has done so, each key takes at least this much. A short key takes about 800.
  */
-const COPIED_DELETION_BYTES = 870
+const COPIED_DELETION_BYTES = 750
 const DELETION_SHARE = 1 / 8
 /** A store that is far beyond its limit can still delete this much between two compactions. */
 const DELETION_SHARE_MIN = 1 / 128
@@ -95,10 +95,23 @@ export class KeyMemory {
   }
 
   /**
-   * Like `deletableKeys >= keyCount`, by the estimate alone, which is cheap enough for every write.
+   * Whether `deletableKeys` and `copyableKeys` both cover all keys. It uses the estimate alone,
+   * which is cheap enough for every write.
    */
   get canDeleteAll(): boolean {
-    return this.#deletableBeside(this.#estimate) >= this.#ports.applier.store.keyCount
+    const keys = Math.min(this.#deletableBeside(this.#estimate), this.copyableKeys)
+    return keys >= this.#ports.applier.store.keyCount
+  }
+
+  /**
+   * The size of the largest deletion that the backup may be able to copy. It leaves no margin, so
+   * that only a deletion that would get the leader killed is refused.
+   */
+  get copyableKeys(): number {
+    const { accounts, hasBackup } = this.#ports
+    if (!hasBackup()) return Infinity
+    const keys = Math.floor(accounts.governor.unusedBytes / COPIED_DELETION_BYTES)
+    return Math.max(keys, this.#grantedKeys)
   }
 
   get deletableKeys(): number {
@@ -170,13 +183,9 @@ export class KeyMemory {
    * free.
    */
   #deletableBeside(usedBytes: number): number {
-    const { accounts, hasBackup } = this.#ports
-    const roomBytes = Math.max(0, accounts.governor.keyRoomBytes)
-    const limitBytes = Math.min(this.#alarmBytes, this.#estimate + roomBytes) * (1 + DELETION_SHARE)
-    const copiedKeys = hasBackup()
-      ? Math.max(roomBytes / COPIED_DELETION_BYTES, this.#grantedKeys)
-      : Infinity
-    return Math.floor(Math.min((limitBytes - usedBytes) / TOMBSTONE_BYTES, copiedKeys))
+    const realBytes = this.#estimate + Math.max(0, this.#ports.accounts.governor.keyRoomBytes)
+    const limitBytes = Math.min(this.#alarmBytes, realBytes) * (1 + DELETION_SHARE)
+    return Math.floor((limitBytes - usedBytes) / TOMBSTONE_BYTES)
   }
 
   /** A deletion of this many keys needs no free memory. */

@@ -179,15 +179,18 @@ describe('the memory of keys and leases', () => {
     })
 
     test('with a backup, also needs real memory for its copy of a deletion', async () => {
-      const process = new FakeProcess(30 * 870, { limitBytes: 320_000 })
+      // With the margin of 15,000 bytes, that is enough to copy 30 keys.
+      const process = new FakeProcess(7500, { limitBytes: 160_000 })
       const { cluster, member, del } = await start({ governor: process.governor })
-      await cluster.run(del(0, 40))
+      await cluster.run(del(0, 30))
       await cluster.run(compact(member, member.server.view.applier.store.currentRevision))
       const job = { name: 'backup', isDue: () => false, run: async () => undefined }
       member.server.jobs.push(new Supervisor(job, member.server.view.clock, recordingLogger()))
       await cluster.advance(1000)
-      expect(await cluster.refusal(del(40, 80))).toContain('there is room for 30 more')
-      await cluster.run(del(40, 70))
+      expect(await cluster.refusal(del(30, 61))).toContain(
+        'no memory to copy a deletion of 31 keys: delete at most 15 at a time',
+      )
+      await cluster.run(del(30, 60))
     })
 
     test('counts the deletions of a transaction, nested ones too', async () => {

@@ -1,6 +1,7 @@
 /**
- * Refuses a deletion whose tombstones would not fit into memory. It would abort every member, and
- * again at each start. Most members have room to delete all their keys, and skip this guard.
+ * Refuses a deletion whose tombstones, or whose copy for the backup, would not fit into memory. It
+ * would stop every member, and again at each start. Most members have room to delete all their
+ * keys, and skip this guard.
  */
 
 import { keyRange } from '../../../base/key-range.ts'
@@ -19,7 +20,7 @@ import type { KeyAccess } from '../auth/key-access.ts'
 export interface DeletionGuardPorts {
   readonly store: Pick<Store, 'index' | 'currentRevision'>
   readonly access: Pick<KeyAccess, 'check'>
-  readonly keyMemory: Pick<KeyMemory, 'canDeleteAll' | 'deletableKeys'>
+  readonly keyMemory: Pick<KeyMemory, 'canDeleteAll' | 'deletableKeys' | 'copyableKeys'>
 }
 
 export class DeletionGuard {
@@ -42,8 +43,8 @@ export class DeletionGuard {
     write: () => Soon<Response>,
   ): Promise<Response> {
     const count = this.#deletedBy(request)
-    const allowed = Math.max(0, this.#ports.keyMemory.deletableKeys - this.#keysInFlight)
-    if (count > allowed) {
+    const refusal = this.#refusalOf(count)
+    if (refusal !== undefined) {
       // The refusal reveals that the range has many keys.
       this.#ports.access.check(
         'key' in request
@@ -51,7 +52,7 @@ export class DeletionGuard {
           : { case: 'txn', value: request },
         caller,
       )
-      throw tooManyKeys(allowed)
+      throw new StatusError(STATUS.RESOURCE_EXHAUSTED, `etcdserver: ${refusal}`)
     }
     this.#keysInFlight += count
     try {
@@ -59,6 +60,21 @@ export class DeletionGuard {
     } finally {
       this.#keysInFlight -= count
     }
+  }
+
+  #refusalOf(count: number): string | undefined {
+    const { deletableKeys, copyableKeys } = this.#ports.keyMemory
+    const allowed = Math.max(0, deletableKeys - this.#keysInFlight)
+    if (count > copyableKeys && copyableKeys / 2 < allowed) {
+      // The limit itself has no margin, so it would be dangerous advice.
+      const advised = Math.ceil(copyableKeys / 2)
+      return `the backup has no memory to copy a deletion of ${count} keys: delete at most ${advised} at a time`
+    }
+    if (count <= allowed) return undefined
+    return (
+      `deleted keys take memory until they are compacted, and there is room for ${allowed} more: ` +
+      'delete in parts, and compact after each'
+    )
   }
 
   /** A transaction counts as its larger branch. */
@@ -77,12 +93,4 @@ export class DeletionGuard {
     }
     return count
   }
-}
-
-function tooManyKeys(allowed: number): StatusError {
-  return new StatusError(
-    STATUS.RESOURCE_EXHAUSTED,
-    `etcdserver: deleted keys take memory until they are compacted, and there is room for ${allowed} more: ` +
-      'delete in parts, and compact after each',
-  )
 }
