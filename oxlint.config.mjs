@@ -36,7 +36,14 @@ export const SERVER_LAYERS = [
 ]
 
 /** The files of src/server that assemble its folders, and so stand above them. */
-const SERVER_TOP = ['server', 'server-parts', 'member-view', 'committed-entries']
+const SERVER_TOP = [
+  'server',
+  'server-parts',
+  'core-parts',
+  'background-parts',
+  'member-view',
+  'committed-entries',
+]
 /** No folder of src imports from these. */
 const OUTSIDE = ['test', 'bench', 'scripts', 'examples']
 const ENTRY_POINTS = ['**/embed.ts', '**/client.ts', '**/vitest.ts']
@@ -261,7 +268,7 @@ export default {
     },
     {
       // Parts are built in dependency order: no closure may capture a later one.
-      files: ['src/server/server-parts.ts'],
+      files: ['src/server/*-parts.ts'],
       rules: { 'eslint/no-use-before-define': 'error' },
     },
     { files: ['src/codec/**/*.ts'], rules: { 'typescript/switch-exhaustiveness-check': 'off' } },
