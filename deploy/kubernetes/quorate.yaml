@@ -81,7 +81,7 @@ spec:
                   matchLabels: { app: quorate }
       containers:
         - name: quorate
-          image: quorate:0.10.0
+          image: quorate:0.11.0
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
