@@ -5,6 +5,7 @@
  * - The records of one name and type have one TTL, the lowest.
  * - Unequal weights are not percentages.
  * - A name with host names leads to the same hosts, but never by a CNAME beside other records.
+ * - Without forwarders, a program gets a host outside the zone only if there is no address.
  * - A name with other names below it exists for every type.
  */
 
@@ -138,7 +139,10 @@ describe.skipIf(isMissing(go))(suiteName('CoreDNS’s etcd plugin', go), () => {
       const what = `${type} of ${name}`
       const [alias] = (await ask(ports.ours, name, 'CNAME')).answers.filter(({ ttl }) => ttl !== 0)
       if (type === 'A' || type === 'AAAA') {
-        expect(unique(hostsIn(ours)), what).toEqual(unique(hostsIn(theirs)))
+        const hosts = hostsIn(theirs)
+        const addresses = hosts.filter((one) => isIP(one as string) !== 0)
+        const expected = addresses.length > 0 ? addresses : hosts
+        expect(unique(hostsIn(ours)), what).toEqual(unique(expected))
         if (alias) expect(ours[0]?.data, what).toEqual(theirs[0]?.data)
       } else if (!alias) expect(unique(ours.map(rankOf)), what).toEqual(unique(theirs.map(rankOf)))
     }
