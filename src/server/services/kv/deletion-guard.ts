@@ -20,7 +20,10 @@ import type { KeyAccess } from '../auth/key-access.ts'
 export interface DeletionGuardPorts {
   readonly store: Pick<Store, 'index' | 'currentRevision'>
   readonly access: Pick<KeyAccess, 'check'>
-  readonly keyMemory: Pick<KeyMemory, 'canDeleteAll' | 'deletableKeys' | 'copyableKeys'>
+  readonly keyMemory: Pick<
+    KeyMemory,
+    'canDeleteAll' | 'deletableKeys' | 'copyableKeys' | 'grantedKeys'
+  >
 }
 
 export class DeletionGuard {
@@ -63,18 +66,17 @@ export class DeletionGuard {
   }
 
   #refusalOf(count: number): string | undefined {
-    const { deletableKeys, copyableKeys } = this.#ports.keyMemory
+    const { deletableKeys, copyableKeys, grantedKeys } = this.#ports.keyMemory
     const allowed = Math.max(0, deletableKeys - this.#keysInFlight)
-    if (count > copyableKeys && copyableKeys / 2 < allowed) {
-      // The limit itself has no margin, so it would be dangerous advice.
-      const advised = Math.ceil(copyableKeys / 2)
-      return `the backup has no memory to copy a deletion of ${count} keys: delete at most ${advised} at a time`
+    if (count > allowed) {
+      return (
+        `deleted keys take memory until they are compacted, and there is room for ${allowed} more: ` +
+        'delete in parts, and compact after each'
+      )
     }
-    if (count <= allowed) return undefined
-    return (
-      `deleted keys take memory until they are compacted, and there is room for ${allowed} more: ` +
-      'delete in parts, and compact after each'
-    )
+    if (count <= copyableKeys) return undefined
+    // `copyableKeys` has no margin, so the error suggests a size that is always safe.
+    return `the backup has no memory to copy a deletion of ${count} keys: delete at most ${grantedKeys} at a time`
   }
 
   /** A transaction counts as its larger branch. */
