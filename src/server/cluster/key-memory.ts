@@ -34,9 +34,9 @@ const TOMBSTONE_BYTES = 144
 const LEASED_TOMBSTONE_BYTES = 80
 /**
  * The leader's backup copies a deletion as one revision, with several objects for each key on two
- * threads. Until it has done so, each key takes at least this much, as measured.
+ * threads. Until it has done so, each key takes these bytes and these copies of its name.
  */
-const COPIED_DELETION = { objectBytes: 700, keyCopies: 3 }
+const COPIED_DELETION = { bytes: 750, keyCopies: 3 }
 const DELETION_SHARE = 1 / 8
 /** A store that is far beyond its limit can still delete this much between two compactions. */
 const DELETION_SHARE_MIN = 1 / 128
@@ -104,28 +104,28 @@ export class KeyMemory {
   }
 
   /**
-   * The size of the largest deletion that the backup may be able to copy. It leaves no margin, so
-   * that only a deletion that would get the leader killed is refused.
+   * The size of the largest deletion that the backup may be able to copy. It assumes short keys and
+   * leaves no margin, so that only a deletion that would get the leader killed is refused.
    */
   get copyableKeys(): number {
-    const { accounts, applier, hasBackup } = this.#ports
+    const { accounts, hasBackup } = this.#ports
     if (!hasBackup()) return Infinity
-    const { size, keyBytes } = applier.store.index
-    const { objectBytes, keyCopies } = COPIED_DELETION
-    const bytesPerKey = objectBytes + (keyCopies * keyBytes) / (size || 1)
-    return Math.max(Math.floor(accounts.governor.unusedBytes / bytesPerKey), this.grantedKeys)
+    const keys = Math.floor(accounts.governor.unusedBytes / COPIED_DELETION.bytes)
+    return Math.max(keys, this.#grantedKeys)
   }
 
-  /** A deletion of this many keys needs no free memory. */
-  get grantedKeys(): number {
-    return Math.floor((this.#alarmBytes * DELETION_SHARE_MIN) / TOMBSTONE_BYTES)
+  /** A size that the backup can copy with a wide margin, if the keys have the average length. */
+  get suggestedKeys(): number {
+    const { size, keyBytes } = this.#ports.applier.store.index
+    const { bytes, keyCopies } = COPIED_DELETION
+    return Math.ceil((this.#grantedKeys * bytes) / (bytes + (keyCopies * keyBytes) / (size || 1)))
   }
 
   get deletableKeys(): number {
     this.#noteCompaction()
     const { size, liveCount } = this.#ports.applier.store.index
     const deletedKeys = Math.max(0, size - liveCount - this.#kept.keys)
-    return Math.max(this.#deletableBeside(this.#usedBytes), this.grantedKeys - deletedKeys)
+    return Math.max(this.#deletableBeside(this.#usedBytes), this.#grantedKeys - deletedKeys)
   }
 
   /** No alarm stops the entries that are already committed, as in a replay. */
@@ -193,6 +193,11 @@ export class KeyMemory {
     const realBytes = this.#estimate + Math.max(0, this.#ports.accounts.governor.keyRoomBytes)
     const limitBytes = Math.min(this.#alarmBytes, realBytes) * (1 + DELETION_SHARE)
     return Math.floor((limitBytes - usedBytes) / TOMBSTONE_BYTES)
+  }
+
+  /** A deletion of this many keys needs no free memory. */
+  get #grantedKeys(): number {
+    return Math.floor((this.#alarmBytes * DELETION_SHARE_MIN) / TOMBSTONE_BYTES)
   }
 
   /** The tombstones of a large deletion reach the heap only while its records are written. */

@@ -179,7 +179,7 @@ describe('the memory of keys and leases', () => {
     })
 
     test('with a backup, also needs real memory for its copy of a deletion', async () => {
-      // With the margin of 15,000 bytes, that is enough to copy 22 keys of 95 bytes.
+      // With the margin of 15,000 bytes, that is enough to copy 30 keys.
       const process = new FakeProcess(7500, { limitBytes: 160_000 })
       const { cluster, member, del } = await start({ governor: process.governor })
       await cluster.run(del(0, 30))
@@ -187,10 +187,10 @@ describe('the memory of keys and leases', () => {
       const job = { name: 'backup', isDue: () => false, run: async () => undefined }
       member.server.jobs.push(new Supervisor(job, member.server.view.clock, recordingLogger()))
       await cluster.advance(1000)
-      expect(await cluster.refusal(del(30, 53))).toContain(
-        'no memory to copy a deletion of 23 keys: delete at most 1 at a time',
+      expect(await cluster.refusal(del(30, 61))).toContain(
+        'no memory to copy a deletion of 31 keys: delete at most 1 at a time',
       )
-      await cluster.run(del(30, 52))
+      await cluster.run(del(30, 60))
     })
 
     test('counts the deletions of a transaction, nested ones too', async () => {

@@ -22,7 +22,7 @@ export interface DeletionGuardPorts {
   readonly access: Pick<KeyAccess, 'check'>
   readonly keyMemory: Pick<
     KeyMemory,
-    'canDeleteAll' | 'deletableKeys' | 'copyableKeys' | 'grantedKeys'
+    'canDeleteAll' | 'deletableKeys' | 'copyableKeys' | 'suggestedKeys'
   >
 }
 
@@ -66,7 +66,7 @@ export class DeletionGuard {
   }
 
   #refusalOf(count: number): string | undefined {
-    const { deletableKeys, copyableKeys, grantedKeys } = this.#ports.keyMemory
+    const { deletableKeys, copyableKeys, suggestedKeys } = this.#ports.keyMemory
     const allowed = Math.max(0, deletableKeys - this.#keysInFlight)
     if (count > allowed) {
       return (
@@ -75,8 +75,7 @@ export class DeletionGuard {
       )
     }
     if (count <= copyableKeys) return undefined
-    // `copyableKeys` has no margin, so the error suggests a size that is always safe.
-    return `the backup has no memory to copy a deletion of ${count} keys: delete at most ${grantedKeys} at a time`
+    return `the backup has no memory to copy a deletion of ${count} keys: delete at most ${suggestedKeys} at a time`
   }
 
   /** A transaction counts as its larger branch. */
