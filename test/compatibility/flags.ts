@@ -103,11 +103,17 @@ const input = fc.record({
 })
 type Input = typeof input extends fc.Arbitrary<infer T> ? T : never
 
+/** With both settings, the server waits for other members, and neither serves nor exits. */
+function waitsForPeers({ usual, odd }: Input): boolean {
+  const given = Object.fromEntries([...usual, odd])
+  return given['rejoin-after-loss'] === 'true' && given['initial-cluster-state'] === 'existing'
+}
+
 const PAGES = ['/version', '/health', '/readyz', '/metrics', '/ui/', '/kv/none', '/v3/kv/range']
 
 export const FLAGS: Surface<Input> = {
   name: 'flags and variables',
-  inputs: { of: input, count: 24 },
+  inputs: { of: input.filter((one) => !waitsForPeers(one)), count: 24 },
   async ask(build, { usual, odd, form }, bed) {
     const settings = [...usual.filter(([name]) => name !== odd[0]), odd]
     const cwd = bed.temporaryDirectory()
@@ -115,15 +121,15 @@ export const FLAGS: Surface<Input> = {
     const { args, env } = spelled(form, settings, fixed, cwd)
     const options = { cwd, env: { ...LAUNCHER_SETTINGS, ...env } }
     const child = bed.track(new Child(process.execPath, [build.program, ...args], options))
+    const question = `${form}: ${settings.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(' ')}`
     // The log may be silent, so only the port can tell.
     await until(
-      'the server has started or exited',
+      `the server has started or exited (${question})`,
       async () => !child.running || (await fetch(`${clientUrl}/readyz`)).ok,
     )
     const pages = child.running
       ? await Promise.all(PAGES.map((path) => statusOf(clientUrl, path)))
       : []
-    const question = `${form}: ${settings.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(' ')}`
     const value = { exit: child.exit, pages: new Set(pages) }
     return [{ kind: odd[0], question, value, isRefusal: child.exit !== undefined }]
   },
