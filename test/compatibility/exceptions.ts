@@ -58,12 +58,6 @@ export const EXCEPTIONS: readonly Exception[] = [
       now === 162,
   },
   {
-    name: 'no exit code 0 before a job under setsid has ended',
-    reason: 'The command exited with 0 at once. As process 1, it still seemed to run the job.',
-    covers: ({ question, path, old }) =>
-      question.includes('as process 1, of a job under setsid') && path === '.exit' && old === 0,
-  },
-  {
     name: 'no null for an empty value in YAML',
     reason: 'Other programs read `name:` as null, although the key holds an empty text.',
     covers: ({ path, old, now }) =>

@@ -108,11 +108,14 @@ export const JOBS: Surface<readonly Case[]> = {
   },
 }
 
-/** Leaves out the cases that are a race with any build. */
+/** Leaves out the cases that are a race in either build. */
 function hasOneOutcome({ way, program, ending }: Case): boolean {
   const { target } = ENDINGS[ending]
   // The version of sudo decides whether a user may signal it.
   if (way === 'with sudo in the program') return target === 'nobody' || target === 'job'
+  // 0.10.0 loses track of a job under setsid, and exits. As process 1, it first adopts the job, so
+  // for a moment it seems to supervise it.
+  if (way === 'as process 1' && program === 'a job under setsid') return false
   // The exit of process 1 kills the job, which may not have noted its signal yet.
   if (way === 'as process 1') return program !== 'a job under a shell' || target !== 'group'
   // `timeout` undoes `nohup`.
