@@ -20,6 +20,16 @@ describe('the fault matrix', () => {
     expect(both).toEqual([])
   })
 
+  it.for([
+    ['lose-lone-leader', false],
+    ['rolling-restart', false],
+    ['move-while-away', false],
+    ['kill-follower', true],
+  ] as const)('pairs %s with a disk that is too full for a start: %s', ([name, isPaired]) => {
+    const scenarios = matrix(FAULTS, { nodes: 3, only: [name, 'disk-nearly-full'] })
+    expect(scenarios.some(({ faults }) => faults.length === 2)).toBe(isPaired)
+  })
+
   it('gives a scenario the same seed regardless of the other scenarios', () => {
     const all = matrix(FAULTS, { nodes: 3 })
     const few = matrix(FAULTS, { nodes: 3, only: ['kill-leader', 'delay'] })

@@ -68,7 +68,7 @@ export function partOf(scenarios: readonly Scenario[], text: string): Scenario[]
 
 function canMeet(first: Fault, second: Fault): boolean {
   if (first.mustBeCaught !== undefined || second.mustBeCaught !== undefined) return false
-  if (first.notWith === second.name || second.notWith === first.name) return false
+  if (first.notWith?.includes(second.name) || second.notWith?.includes(first.name)) return false
   if (first.alone !== undefined && first.alone === second.alone) return false
   return first.rig?.volume === undefined || second.rig?.volume === undefined
 }

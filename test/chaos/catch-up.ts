@@ -52,7 +52,7 @@ export const CATCH_UP: Fault = {
   nodes: [3],
   lastsMs: [0, 0],
   // No snapshot of this size gets through connections that close several times a second.
-  notWith: 'cut-in-frames',
+  notWith: ['cut-in-frames'],
   rig: { flags: [...SHORT_LOG, '--memory-budget', '128MiB'], hasBallast: true, hasPlainLoad: true },
   apply: returnSlowly,
 }

@@ -39,8 +39,8 @@ export interface Fault {
   readonly outlastsRecovery?: boolean
   /** Two faults with the same value are never paired. */
   readonly alone?: string
-  /** The name of one more fault that it is never paired with. */
-  readonly notWith?: string
+  /** The names of more faults that it is never paired with. */
+  readonly notWith?: readonly string[]
   /**
    * Marks a negative control: the run fails unless it loses acknowledged writes, or has a problem
    * for each pattern. Controls are never paired.

@@ -181,7 +181,8 @@ const diskNearlyFull: Fault = {
   // A checkpoint, a compaction or a start would write the ballast to a table, which cannot fit.
   rig: { ...SMALL_DISKS, hasBallast: true, hasPlainLoad: true, flags: NO_CHECKPOINTS },
   alone: DISKS,
-  notWith: 'rolling-restart',
+  // These faults start members that they do not list as touched.
+  notWith: ['rolling-restart', 'lose-lone-leader', 'move-while-away'],
   endsProcesses: true,
   apply: async (site, draws) => {
     const member = await victimOf(site, draws)
