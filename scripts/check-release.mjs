@@ -54,7 +54,7 @@ async function main(names, { full, again, seed, list, 'write-proof': writesProof
   )
   const rows = () => steps.map((step) => ({ ...step, ...results.of(step) }))
   const unpassed = () => steps.filter((step) => results.of(step).verdict !== 'passed')
-  if (list) for (const { name, command } of steps) console.log(`${name.padEnd(12)}${command}`)
+  if (list) printColumns(steps.map(({ name, command }) => [name, command]))
   else if (writesProof) writeProofPage(rows(), leftOut, results.build, full)
   else {
     const due = again ? steps : unpassed()
@@ -94,10 +94,9 @@ async function runStep({ args, env }, log) {
 
 function report(rows, leftOut, seed, folder) {
   console.log(`\nResults with --seed ${seed}:`)
-  for (const { name, title, verdict, seconds, figures = '' } of rows) {
-    const outcome = seconds === undefined ? verdict : `${verdict} in ${Math.ceil(seconds / 60)} min`
-    console.log(`${name.padEnd(12)}${outcome.padEnd(22)}${title.padEnd(28)}${figures}`.trimEnd())
-  }
+  const outcomeOf = ({ verdict, seconds }) =>
+    seconds === undefined ? verdict : `${verdict} in ${Math.ceil(seconds / 60)} min`
+  printColumns(rows.map((row) => [row.name, outcomeOf(row), row.title, row.figures ?? '']))
   if (rows.some(({ verdict }) => verdict === 'INCOMPLETE'))
     console.log('An incomplete step exited with 0, but skipped some work or printed no result.')
   if (leftOut.length > 0) {
@@ -105,4 +104,12 @@ function report(rows, leftOut, seed, folder) {
     console.log(`Left out: ${leftOut.length} of ${total} steps; --list --full shows all.`)
   }
   console.log(`The logs are in ${relative(ROOT, folder)}.`)
+}
+
+function printColumns(rows) {
+  const widthOf = (column) => Math.max(...rows.map((row) => row[column].length)) + 2
+  for (const row of rows) {
+    const cells = row.map((cell, column) => cell.padEnd(widthOf(column)))
+    console.log(cells.join('').trimEnd())
+  }
 }
