@@ -10,7 +10,10 @@ import { TestBed, type RunningServer } from '../support/processes/test-bed.ts'
 import { findProgram, isMissing, suiteName } from '../support/programs/programs.ts'
 import { isRunning, pidOf, startInGroup, startInTerminal, stateOf } from './support.ts'
 
-/** Reports its signals and its input, and survives them. It has a child that does the same. */
+/**
+ * Reports its signals and its input, and survives them. It has a child that does the same. The pid
+ * is printed as a string, because Node colors numbers on a terminal.
+ */
 const PROGRAM = `
   const name = process.argv[2] ?? 'program'
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR2', 'SIGWINCH'])
@@ -22,7 +25,7 @@ const PROGRAM = `
     process.on('exit', () => child.kill('SIGKILL'))
   }
   setInterval(() => undefined, 1000)
-  console.log(name, process.pid)`
+  console.log(name, String(process.pid))`
 
 const bed = new TestBed()
 const folder = bed.temporaryDirectory()
