@@ -1,6 +1,6 @@
 /** The program of `service run` gets each signal once, and a stop signal after it is unlisted. */
 
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -8,7 +8,14 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Child } from '../support/processes/child-process.ts'
 import { TestBed, type RunningServer } from '../support/processes/test-bed.ts'
 import { findProgram, isMissing, suiteName } from '../support/programs/programs.ts'
-import { isRunning, pidOf, startInGroup, startInTerminal, stateOf } from './support.ts'
+import {
+  isRunning,
+  pidOf,
+  startInGroup,
+  startInTerminal,
+  stateOf,
+  withDescendants,
+} from './support.ts'
 
 /**
  * Reports its signals and its input, and survives them. It has a child that does the same. The pid
@@ -58,11 +65,6 @@ async function ready(command: Child): Promise<{ pid: number; child: number }> {
 async function start(...flags: string[]): Promise<{ command: Child; pid: number; child: number }> {
   const command = startInGroup(runWords(...flags, '--', ...program))
   return { command, ...(await ready(command)) }
-}
-
-function withDescendants(pid: number): number[] {
-  const { stdout } = spawnSync('pgrep', ['-P', String(pid)], { encoding: 'utf8' })
-  return [pid, ...(stdout.match(/\d+/g) ?? []).map(Number).flatMap(withDescendants)]
 }
 
 function signalsOf({ output }: Child, name = 'program'): string[] {

@@ -1,5 +1,6 @@
 /** Helpers for the tests of commands that supervise a program. They need Linux. */
 
+import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { onTestFinished } from 'vitest'
 import { PATIENT_TIMEOUTS } from '../support/patience.ts'
@@ -38,12 +39,22 @@ export function isRunning(pid: number): boolean {
   return !'XZ'.includes(stateOf(pid))
 }
 
-/** Starts an interactive shell on a pseudo-terminal, and types the command. */
+export function withDescendants(pid: number): number[] {
+  const { stdout } = spawnSync('pgrep', ['-P', String(pid)], { encoding: 'utf8' })
+  return [pid, ...(stdout.match(/\d+/g) ?? []).map(Number).flatMap(withDescendants)]
+}
+
+/**
+ * Starts an interactive shell on a pseudo-terminal, and types the command. All its processes end
+ * with the test: a command may survive the hang-up, and would write to the next server on its port.
+ */
 export function startInTerminal(words: readonly string[], cwd: string): Child {
   const line = [...serverCommand(), ...words].map((word) => `'${word}'`).join(' ')
   const env = { ...PATIENT_TIMEOUTS, SHELL: '/bin/sh' }
   const options = { cwd, env, stdin: `${line}\n`, holdsStdin: true }
   const terminal = new Child('script', ['-qc', 'sh -i', '/dev/null'], options)
-  onTestFinished(() => terminal.signal('SIGKILL'))
+  onTestFinished(() => {
+    if (terminal.running) spawnSync('kill', ['-KILL', ...withDescendants(terminal.pid).map(String)])
+  })
   return terminal
 }
