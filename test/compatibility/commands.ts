@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import type { Answer, Surface } from './comparison.ts'
 import { isRefusal, linesOf, Member } from './member.ts'
+import { asOneResponse } from './watch-output.ts'
 
 /** Texts that an argument can hold. */
 const TEXTS = [
@@ -143,12 +144,13 @@ export const COMMANDS: Surface<Input> = {
     const answers: Answer[] = []
     for (const [index, args] of commands.entries()) {
       const outcome = await (index === 0 ? member.runUntil(args, END) : member.run(args))
+      const lines = linesOf(masked(args[0]!, outcome.stdout))
       answers.push({
         kind: args
           .slice(0, /^(service|lease|user|role|quota|schema)$/.test(args[0]!) ? 2 : 1)
           .join(' '),
         question: `quorate ${args.map((one) => JSON.stringify(one)).join(' ')}`,
-        value: { exit: outcome.exit, stdout: linesOf(masked(args[0]!, outcome.stdout)) },
+        value: { exit: outcome.exit, stdout: index === 0 ? asOneResponse(lines) : lines },
         isRefusal: isRefusal(outcome),
         changesState: index > READS.length,
       })

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { lossesOf, type Answer } from './comparison.ts'
 import { linesOf } from './member.ts'
+import { asOneResponse } from './watch-output.ts'
 
 const answer = (value: unknown, more: Partial<Answer> = {}): Answer => ({
   kind: 'kind',
@@ -40,3 +41,25 @@ test('the comparison of an input ends at a write that only the new build accepts
   expect(pathsOf(old(true), now)).toEqual([])
   expect(pathsOf(old(false), now)).toEqual([''])
 })
+
+/** Each prints a response of `watch`, given its revision and the keys of its events. */
+const WATCH_FORMATS = {
+  json: (revision: number, keys: string[]) =>
+    `${JSON.stringify({ Header: { revision }, Events: keys.map((key) => ({ kv: { key } })) })}\n`,
+  fields: (revision: number, keys: string[]) =>
+    `"ClusterID" : 1\n"MemberID" : 2\n"Revision" : ${revision}\n"RaftTerm" : 2\n` +
+    keys.map((key) => `"Key" : "${key}"\n`).join(''),
+}
+
+test.for(['json', 'fields'] as const)(
+  'a watch in the format %s may split its events between responses, but not change them',
+  (format) => {
+    const print = WATCH_FORMATS[format]
+    const joined = (output: string) => asOneResponse(linesOf(output))
+    const whole = joined(print(3, ['a', 'b']))
+    expect(joined(print(2, ['a']) + print(3, ['b']))).toEqual(whole)
+    expect(joined(print(2, []) + print(3, ['b']))).not.toEqual(whole)
+    expect(joined(print(2, ['b']) + print(3, ['a']))).not.toEqual(whole)
+    expect(joined(print(2, ['a']) + print(4, ['b']))).not.toEqual(whole)
+  },
+)
