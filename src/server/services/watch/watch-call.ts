@@ -68,6 +68,8 @@ export class WatchCall {
   #isClosed = false
   #wantsProgress = false
   readonly #gathers: boolean
+  /** Set by the metadata `quorate-slices`. Unlike `fragment`, it costs etcd nothing. */
+  readonly #takesSlices: boolean
   #gathering: NodeJS.Timeout | undefined
   readonly #client: ClientCall
   /** Permissions have changed since the watches were last checked. */
@@ -93,6 +95,7 @@ export class WatchCall {
       this.#gathering = setTimeout(wake, GATHER_MS)
     }
     this.#gathers = client.metadata('quorate-gather') === 'true'
+    this.#takesSlices = client.metadata('quorate-slices') === 'true'
     const { account } = client
     this.stream = this.#gathers
       ? parts.hub.open(wakeLater, wake, account)
@@ -279,7 +282,7 @@ export class WatchCall {
       withoutDeletes: filters.includes(FilterType.NODELETE),
       withPrevious: prevKv,
       progressNotify,
-      fragment,
+      fragment: fragment || this.#takesSlices,
     })
     if (!progressNotify || this.#wantsProgress) return
     this.#wantsProgress = true
