@@ -16,10 +16,10 @@ export class HistoryGaps {
   /** A restored history may have come with gaps, and each would cost a walk of the index. */
   #hasHarmlessGaps = false
 
-  /** Checks the revisions above `after`, which must not be compacted. */
-  constructor(index: TreeIndex, after: number) {
+  /** Checks the changes from `first` on, which must not be compacted. */
+  constructor(index: TreeIndex, { main, sub }: Revision) {
     this.#index = index
-    this.#previous = { main: after, sub: Infinity }
+    this.#previous = sub === 0 ? { main: main - 1, sub: Infinity } : { main, sub: sub - 1 }
   }
 
   /** Takes the scanned revisions in order. Fails if the index has one that the scan skipped. */

@@ -15,16 +15,16 @@ export interface HistoricChange {
   readonly change: Change
 }
 
-/** Yields the changes with first <= main <= last, in revision order and in batches. */
+/** Yields the changes from `first` to the end of `last`, in revision order and in batches. */
 export async function* historyOf(
   backend: Backend,
-  first: number,
+  first: Revision,
   last: number,
   gaps: HistoryGaps,
   onBatch: () => void,
   grownBytes?: number,
 ): AsyncGenerator<readonly HistoricChange[]> {
-  const start = encodeRevisionParts(first, 0, false)
+  const start = encodeRevisionParts(first.main, first.sub, false)
   const end = encodeRevisionParts(last + 1, 0, false)
   for await (const batch of backend.scan(start, end, grownBytes)) {
     onBatch()

@@ -304,17 +304,22 @@ export class Store {
     return newestChanges(this.#index, range, max, this.#compactedRevision)
   }
 
-  /** Reads the changes with first <= main <= last, in order. The caller must pin `first`. */
+  /**
+   * Reads the changes with first <= main <= last in order, from the sub-revision `firstSub` on. The
+   * caller must pin `first`.
+   */
   history(
     first: number,
     last: number,
     grownBytes?: number,
+    firstSub = 0,
   ): AsyncGenerator<readonly HistoricChange[]> {
     this.#checkNotCompacted(first)
     this.writeSweeps()
-    const after = Math.max(first - 1, this.#compactedRevision, EMPTY.revision)
-    const gaps = new HistoryGaps(this.#index, after)
-    return historyOf(this.#backend, first, last, gaps, this.#generationCheck(), grownBytes)
+    const start = { main: first, sub: firstSub }
+    const whole = Math.max(this.#compactedRevision, EMPTY.revision)
+    const gaps = new HistoryGaps(this.#index, first > whole ? start : { main: whole + 1, sub: 0 })
+    return historyOf(this.#backend, start, last, gaps, this.#generationCheck(), grownBytes)
   }
 
   pin(revision: number): Pin {
