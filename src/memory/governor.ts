@@ -104,11 +104,6 @@ export class MemoryGovernor implements ClientUse {
     return this.#policy.rooms(this).forKeys
   }
 
-  /** Like `keyRoomBytes`, but up to the limit itself, at which the kernel kills the process. */
-  get unusedBytes(): number {
-    return this.keyRoomBytes + this.#policy.marginBytes
-  }
-
   get isFull(): boolean {
     return this.roomBytes < 0
   }

@@ -99,14 +99,10 @@ function buildAutoCompactor(
 
 function buildKeyMemory(
   { accounts, applier, proposer, raftNode, metrics }: Core,
-  { options: { memory, heap = UNKNOWN_HEAP }, jobs }: PartsInput,
+  { options: { memory, heap = UNKNOWN_HEAP } }: PartsInput,
 ): KeyMemory {
-  const hasBackup = () => jobs.some(({ report }) => report.name === 'backup')
   const raiseAlarm = () => raiseSpaceAlarm(proposer, raftNode.memberId)
-  const keyMemory = new KeyMemory(
-    { applier, heap, hasBackup, raiseAlarm, accounts },
-    memory.keyBytes,
-  )
+  const keyMemory = new KeyMemory({ applier, heap, raiseAlarm, accounts }, memory.keyBytes)
   registerKeyMemory(metrics.registry, keyMemory)
   return keyMemory
 }

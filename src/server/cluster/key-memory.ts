@@ -21,7 +21,6 @@ import { inBackground } from '../job.ts'
 export interface KeyMemoryPorts {
   readonly applier: Pick<Applier, 'store' | 'leases' | 'alarms'>
   readonly heap: HeapUsage
-  readonly hasBackup: () => boolean
   readonly raiseAlarm: () => Promise<unknown>
   readonly accounts: Pick<ClientAccounts, 'governor' | 'mayLease'>
 }
@@ -32,11 +31,6 @@ const LEASED_KEY_BYTES = 80
 const TOMBSTONE_BYTES = 144
 /** The lease's own copy of the key is freed meanwhile. */
 const LEASED_TOMBSTONE_BYTES = 80
-/**
- * The leader's backup copies a deletion as one revision, with several objects for each key on two
- * threads. Until it has done so, each key takes these bytes and these copies of its name.
- */
-const COPIED_DELETION = { bytes: 750, keyCopies: 3 }
 const DELETION_SHARE = 1 / 8
 /** A store that is far beyond its limit can still delete this much between two compactions. */
 const DELETION_SHARE_MIN = 1 / 128
@@ -95,30 +89,11 @@ export class KeyMemory {
   }
 
   /**
-   * Whether `deletableKeys` and `copyableKeys` both cover all keys. It uses the estimate alone,
-   * which is cheap enough for every write.
+   * Whether `deletableKeys` covers all keys. It uses the estimate alone, which is cheap enough for
+   * every write.
    */
   get canDeleteAll(): boolean {
-    const keys = Math.min(this.#deletableBeside(this.#estimate), this.copyableKeys)
-    return keys >= this.#ports.applier.store.keyCount
-  }
-
-  /**
-   * The size of the largest deletion that the backup may be able to copy. It assumes short keys and
-   * leaves no margin, so that only a deletion that would get the leader killed is refused.
-   */
-  get copyableKeys(): number {
-    const { accounts, hasBackup } = this.#ports
-    if (!hasBackup()) return Infinity
-    const keys = Math.floor(accounts.governor.unusedBytes / COPIED_DELETION.bytes)
-    return Math.max(keys, this.#grantedKeys)
-  }
-
-  /** A size that the backup can copy with a wide margin, if the keys have the average length. */
-  get suggestedKeys(): number {
-    const { size, keyBytes } = this.#ports.applier.store.index
-    const { bytes, keyCopies } = COPIED_DELETION
-    return Math.ceil((this.#grantedKeys * bytes) / (bytes + (keyCopies * keyBytes) / (size || 1)))
+    return this.#deletableBeside(this.#estimate) >= this.#ports.applier.store.keyCount
   }
 
   get deletableKeys(): number {

@@ -5,7 +5,6 @@ import { memoryStopOf } from '../../../src/client/memory-stop.ts'
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/generated/etcdserverpb.ts'
 import { memoryBudgetOf } from '../../../src/memory/budget.ts'
 import type { Applier } from '../../../src/server/apply/applier.ts'
-import { Supervisor } from '../../../src/server/supervisor.ts'
 import { FakeProcess } from '../../memory/doubles.ts'
 import { GuardedServer, PASSWORDS } from '../services/auth/support/identities.ts'
 import { compact, contents, grant, put, remove } from '../support/client.ts'
@@ -176,21 +175,6 @@ describe('the memory of keys and leases', () => {
       await cluster.advance(1000)
       await cluster.run(del(56, 100))
       expect(await cluster.run(contents(member))).toEqual([])
-    })
-
-    test('with a backup, also needs real memory for its copy of a deletion', async () => {
-      // With the margin of 15,000 bytes, that is enough to copy 30 keys.
-      const process = new FakeProcess(7500, { limitBytes: 160_000 })
-      const { cluster, member, del } = await start({ governor: process.governor })
-      await cluster.run(del(0, 30))
-      await cluster.run(compact(member, member.server.view.applier.store.currentRevision))
-      const job = { name: 'backup', isDue: () => false, run: async () => undefined }
-      member.server.jobs.push(new Supervisor(job, member.server.view.clock, recordingLogger()))
-      await cluster.advance(1000)
-      expect(await cluster.refusal(del(30, 61))).toContain(
-        'no memory to copy a deletion of 31 keys: delete at most 1 at a time',
-      )
-      await cluster.run(del(30, 60))
     })
 
     test('counts the deletions of a transaction, nested ones too', async () => {

@@ -1,7 +1,6 @@
 /**
- * Refuses a deletion whose tombstones, or whose copy for the backup, would not fit into memory. It
- * would stop every member, and again at each start. Most members have room to delete all their
- * keys, and skip this guard.
+ * Refuses a deletion whose tombstones would not fit into memory. It would stop every member, and
+ * again at each start. Most members have room to delete all their keys, and skip this guard.
  */
 
 import { keyRange } from '../../../base/key-range.ts'
@@ -20,10 +19,7 @@ import type { KeyAccess } from '../auth/key-access.ts'
 export interface DeletionGuardPorts {
   readonly store: Pick<Store, 'index' | 'currentRevision'>
   readonly access: Pick<KeyAccess, 'check'>
-  readonly keyMemory: Pick<
-    KeyMemory,
-    'canDeleteAll' | 'deletableKeys' | 'copyableKeys' | 'suggestedKeys'
-  >
+  readonly keyMemory: Pick<KeyMemory, 'canDeleteAll' | 'deletableKeys'>
 }
 
 export class DeletionGuard {
@@ -66,16 +62,12 @@ export class DeletionGuard {
   }
 
   #refusalOf(count: number): string | undefined {
-    const { deletableKeys, copyableKeys, suggestedKeys } = this.#ports.keyMemory
-    const allowed = Math.max(0, deletableKeys - this.#keysInFlight)
-    if (count > allowed) {
-      return (
-        `deleted keys take memory until they are compacted, and there is room for ${allowed} more: ` +
-        'delete in parts, and compact after each'
-      )
-    }
-    if (count <= copyableKeys) return undefined
-    return `the backup has no memory to copy a deletion of ${count} keys: delete at most ${suggestedKeys} at a time`
+    const allowed = Math.max(0, this.#ports.keyMemory.deletableKeys - this.#keysInFlight)
+    if (count <= allowed) return undefined
+    return (
+      `deleted keys take memory until they are compacted, and there is room for ${allowed} more: ` +
+      'delete in parts, and compact after each'
+    )
   }
 
   /** A transaction counts as its larger branch. */
