@@ -15,7 +15,7 @@ import { pointFile, randomId } from '../../src/backup/chain/chain-names.ts'
 import { LogWriter } from '../../src/backup/continuous/log-writer.ts'
 import { FolderStore } from '../../src/backup/stores/folder-store.ts'
 import { SYSTEM_CLOCK } from '../../src/backup/system-clock.ts'
-import type { WholeRevision } from '../../src/client/revision-feed.ts'
+import type { RevisionSlice } from '../../src/client/revision-feed.ts'
 import {
   decodeRangeResponse,
   encodeRangeRequest,
@@ -160,11 +160,11 @@ async function generateBackup(folder: string, { keys, valueBytes }: Options): Pr
     at,
     '',
   )
-  const revisions: WholeRevision[] = []
+  const revisions: RevisionSlice[] = []
   for (let n = 0; n < keys; n++) {
     const revision = at.revision + 1 + n
     const change = { key: keyOf(n), isDeletion: false, lease: 0n, record: recordOf(n, revision, 2) }
-    revisions.push({ revision, changes: [change] })
+    revisions.push({ revision, firstSub: 0, changes: [change], isLast: true })
     if (revisions.length < 1000 && n < keys - 1) continue
     const batch = { revision, sourceRevision: revision, revisions: revisions.splice(0) }
     await log.addRevisions(batch, Date.now())

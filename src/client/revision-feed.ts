@@ -1,20 +1,19 @@
 /**
- * Follows all keys of a cluster, Quorate or etcd, and yields whole, consecutive revisions with the
+ * Follows all keys of a cluster, Quorate or etcd, and yields consecutive revisions in slices, with the
  * records that the source stores. Appended to a snapshot, they reproduce the source's HashKV.
  *
  * The revision at which a watch resumes arrives again. That exposes a source that was restored and
  * has written another history.
- *
- * Fragments are never requested: etcd cuts them in quadratic time, and may split a revision.
  */
 
 import { ZERO_KEY, type Key } from '../base/key.ts'
 import type { WatchResponse } from '../codec/generated/etcdserverpb.ts'
-import { decodeKeyValue, Event_EventType, type Event } from '../codec/generated/mvccpb.ts'
+import { decodeKeyValue, Event_EventType } from '../codec/generated/mvccpb.ts'
 import { encodeTombstone } from '../mvcc/kv.ts'
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
+import { RevisionMark } from './revision-mark.ts'
 import { watchAndResume } from './watch.ts'
 
 export interface FeedChange {
@@ -26,26 +25,35 @@ export interface FeedChange {
   readonly record: Uint8Array
 }
 
-export interface WholeRevision {
+/**
+ * Consecutive changes of one revision; a small revision is a single slice. After an outage, an
+ * unfinished revision starts again at `firstSub` 0, and the caller drops what it has of it.
+ */
+export interface RevisionSlice {
   readonly revision: number
-  /** A change's index is its sub-revision. A key may occur twice, so never sort or merge them. */
+  /** The sub-revision of the first change. */
+  readonly firstSub: number
+  /** At least one. A key may occur twice in a revision, so never sort or merge them. */
   readonly changes: readonly FeedChange[]
+  readonly isLast: boolean
 }
 
 export interface FeedPosition {
   /** The caller has everything up to this revision. */
   readonly revision: number
-  /** All stored records of that revision, if known. The source must have no others. */
-  readonly records?: readonly Uint8Array[] | undefined
+  /** Identifies that revision, if it is known. The source must repeat the same one. */
+  readonly mark?: RevisionMark | undefined
   /** The source's id. Defaults to the id in its first response. */
   readonly clusterId?: string | undefined
 }
 
 export interface FeedBatch {
   /** Empty if the source only reports progress. */
-  readonly revisions: readonly WholeRevision[]
-  /** The last revision yielded so far. */
+  readonly revisions: readonly RevisionSlice[]
+  /** The last revision that has been yielded completely. */
   readonly revision: number
+  /** Identifies `revision`, for a later FeedPosition. */
+  readonly mark?: RevisionMark | undefined
   /** The source has reached at least this revision. It shows the lag, and is never a position. */
   readonly sourceRevision: number
 }
@@ -96,8 +104,23 @@ export async function* followRevisions(
   }
   const all = { key: ZERO_KEY, rangeEnd: ZERO_KEY, after: from.revision }
   const options = { signal, progressMs, metadata, repeats: true, onBreak: onOutage, onBehind }
-  for await (const { response } of watchAndResume(client, [all], options)) {
-    yield cursor.advance(response)
+  for await (const { response } of watchAndResume(client, [all], { ...options, slices: true })) {
+    const batch = cursor.advance(response)
+    // An empty batch would suggest that the whole repeated revision has passed its check.
+    if (batch.revisions.length > 0 || !response.fragment) yield batch
+  }
+}
+
+/** Joins the slices of each revision into one, which takes memory without a bound. */
+export async function* inWholeRevisions(feed: AsyncIterable<FeedBatch>): AsyncGenerator<FeedBatch> {
+  let parts: (readonly FeedChange[])[] = []
+  for await (const batch of feed) {
+    const revisions = batch.revisions.flatMap((slice) => {
+      if (slice.firstSub === 0) parts = []
+      parts.push(slice.changes)
+      return slice.isLast ? [{ ...slice, firstSub: 0, changes: parts.flat() }] : []
+    })
+    yield { ...batch, revisions }
   }
 }
 
@@ -109,18 +132,22 @@ export async function currentRevision(client: EtcdClient, key = ZERO_KEY): Promi
 /** Turns watch responses into batches, and checks that they continue one history. */
 export class FeedCursor {
   revision: number
-  #records: readonly Uint8Array[] | undefined
+  #mark: RevisionMark | undefined
+  /** The mark of the revision after `revision`, as far as that has arrived. */
+  #nextMark = new RevisionMark()
+  /** Where the next response continues an unfinished revision. */
+  #next: Pick<RevisionSlice, 'revision' | 'firstSub'> | undefined
   #clusterId: string
   #sourceRevision = 0
 
-  constructor({ revision, records, clusterId = '' }: FeedPosition) {
+  constructor({ revision, mark, clusterId = '' }: FeedPosition) {
     this.revision = revision
-    this.#records = records
+    this.#mark = mark
     this.#clusterId = clusterId
   }
 
   advance(response: WatchResponse): FeedBatch {
-    const { header, events, canceled, compactRevision, cancelReason } = response
+    const { header, created, canceled, compactRevision, cancelReason } = response
     this.#checkCluster(header?.clusterId ?? '')
     if (compactRevision > 0) {
       const text = `the source has compacted its history up to revision ${compactRevision}`
@@ -129,18 +156,15 @@ export class FeedCursor {
     if (canceled) {
       throw new CallError(STATUS.PERMISSION_DENIED, `the watch was refused: ${cancelReason}`)
     }
-    const revisions = wholeRevisions(events)
-    if (revisions[0]?.revision === this.revision) this.#checkRepeated(revisions.shift()?.changes)
-    for (const { revision } of revisions) {
-      if (revision !== this.revision + 1) {
-        const text = `the source sent revision ${revision} after ${this.revision}`
-        throw new FeedBreak('gap', text)
-      }
-      this.revision = revision
-    }
-    this.#records = revisions.at(-1)?.changes.map(({ record }) => record) ?? this.#records
+    if (created) this.#next = undefined
+    const revisions = this.#slicesOf(response)
+    if (revisions[0]?.revision === this.revision) this.#checkRepeated(revisions.shift())
+    // Only the last two slices can be the last complete revision, or an unfinished one.
+    for (const [index, slice] of revisions.entries())
+      this.#take(slice, index >= revisions.length - 2)
     this.#sourceRevision = Math.max(this.#sourceRevision, this.revision, header?.revision ?? 0)
-    return { revisions, revision: this.revision, sourceRevision: this.#sourceRevision }
+    const { revision } = this
+    return { revisions, revision, mark: this.#mark, sourceRevision: this.#sourceRevision }
   }
 
   checkReached(sourceRevision: number): void {
@@ -155,33 +179,55 @@ export class FeedCursor {
     throw new FeedBreak('other-cluster', `the source is now cluster ${id}, not ${this.#clusterId}`)
   }
 
-  /** A compaction may have removed some changes of the repeated revision, but adds none. */
-  #checkRepeated(changes: readonly FeedChange[] = []): void {
-    const known = this.#records
-    if (known === undefined) return
-    let at = 0
-    for (const { record } of changes) {
-      let own = known[at++]
-      while (own !== undefined && Buffer.compare(own, record) !== 0) own = known[at++]
-      if (own !== undefined) continue
-      const text = `the source has gone back and written another revision ${this.revision}`
-      throw new FeedBreak('rolled-back', text)
+  #slicesOf(response: WatchResponse): RevisionSlice[] {
+    const slices = slicesOf(response)
+    const [first] = slices
+    if (first === undefined) return slices
+    if (this.#next !== undefined) {
+      if (first.revision !== this.#next.revision) throw this.#gapBefore(first)
+      slices[0] = { ...first, ...this.#next }
     }
+    const { revision, firstSub, changes, isLast } = slices.at(-1) ?? first
+    this.#next = isLast ? undefined : { revision, firstSub: firstSub + changes.length }
+    return slices
+  }
+
+  #take(slice: RevisionSlice, needsMark: boolean): void {
+    if (slice.revision !== this.revision + 1) throw this.#gapBefore(slice)
+    if (slice.isLast) this.revision = slice.revision
+    if (!needsMark) return
+    if (slice.firstSub === 0) this.#nextMark = new RevisionMark()
+    for (const { record } of slice.changes) this.#nextMark.add(record)
+    if (slice.isLast) this.#mark = this.#nextMark
+  }
+
+  #gapBefore({ revision }: RevisionSlice): FeedBreak {
+    return new FeedBreak('gap', `the source sent revision ${revision} after ${this.revision}`)
+  }
+
+  #checkRepeated(slice: RevisionSlice | undefined): void {
+    const mark = this.#mark
+    if (mark === undefined || slice === undefined) return
+    if (slice.changes.every(({ record }, at) => mark.admits(record, slice.firstSub + at))) return
+    const text = `the source has gone back and written another revision ${this.revision}`
+    throw new FeedBreak('rolled-back', text)
   }
 }
 
-function wholeRevisions(events: readonly Event[]): WholeRevision[] {
-  const revisions: WholeRevision[] = []
+/** Groups a response's events by revision. Each slice starts at sub-revision 0. */
+function slicesOf({ events, fragment }: WatchResponse): RevisionSlice[] {
+  const slices: RevisionSlice[] = []
   let changes: FeedChange[] = []
   for (const { type, kv } of events) {
     if (kv === undefined) continue
     const { key, modRevision, lease } = decodeKeyValue(kv)
-    if (modRevision !== revisions.at(-1)?.revision) {
+    if (modRevision !== slices.at(-1)?.revision) {
       changes = []
-      revisions.push({ revision: modRevision, changes })
+      slices.push({ revision: modRevision, firstSub: 0, changes, isLast: true })
     }
     const isDeletion = type === Event_EventType.DELETE
     changes.push({ key, isDeletion, lease, record: isDeletion ? encodeTombstone(key) : kv })
   }
-  return revisions
+  const last = slices.at(-1)
+  return fragment && last ? slices.with(-1, { ...last, isLast: false }) : slices
 }

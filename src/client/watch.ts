@@ -26,6 +26,7 @@ import { Retries, type RetryOptions } from './retries.ts'
 import { isLearnerRefusal, isMemberFailure, isTemporary } from './retry-policy.ts'
 import { unlessAborted } from './signals.ts'
 import type { StreamOptions } from './stubs.ts'
+import { joined, revisionOf, slicesIn } from './watch-slices.ts'
 
 export interface WatchAnswer {
   readonly response: WatchResponse
@@ -42,7 +43,22 @@ export interface WatchStreamOptions extends Pick<StreamOptions, 'metadata'> {
   readonly keepsMember?: boolean
   /** Asks for progress this often, while the caller waits for a response. */
   readonly progressMs?: number
+  /**
+   * Yields a large revision in several responses, all but the last with `fragment` set. Without
+   * it, each response has whole revisions.
+   */
+  readonly slices?: boolean
 }
+
+/** Leaves the responses encoded, for `slicesIn`. */
+const ENCODED_WATCH = {
+  watch: {
+    ...WatchService.watch,
+    client: { ...WatchService.watch.client, decode: (message: Uint8Array) => message },
+  },
+}
+/** Asks Quorate for fragments. etcd ignores it, but would cut a watch's `fragment` in quadratic time. */
+const SLICES_METADATA = { 'quorate-slices': 'true' }
 
 const PROGRESS_REQUEST: WatchRequestInput = { requestUnion: { case: 'progressRequest', value: {} } }
 
@@ -53,9 +69,11 @@ const PROGRESS_REQUEST: WatchRequestInput = { requestUnion: { case: 'progressReq
 export async function* watchOnce(
   client: EtcdClient,
   watches: readonly WatchCreateRequestInput[],
-  { signal, keepsMember = false, progressMs, metadata }: WatchStreamOptions = {},
+  { signal, keepsMember = false, progressMs, metadata, slices }: WatchStreamOptions = {},
 ): AsyncGenerator<WatchAnswer, never> {
-  const call = await client.service(WatchService).watch({ metadata })
+  const call = await client
+    .service(ENCODED_WATCH)
+    .watch({ metadata: { ...metadata, ...SLICES_METADATA } })
   for (const [index, watch] of watches.entries()) {
     const value = { watchId: BigInt(index), ...watch }
     call.send({ requestUnion: { case: 'createRequest', value } })
@@ -68,7 +86,8 @@ export async function* watchOnce(
   signal?.addEventListener('abort', abort)
   if (signal?.aborted === true) abort()
   try {
-    for await (const response of call.answers()) {
+    const responses = slicesIn(call.answers())
+    for await (const response of slices ? responses : joined(responses)) {
       throwIfShortOfMemory(response)
       isWaiting = false
       yield { response, askProgress, renewLogin: () => call.renewLogin() }
@@ -242,10 +261,6 @@ function requestOf({ after, ...watch }: ResumableWatch): WatchCreateRequestInput
   return after === undefined ? watch : { ...watch, startRevision: Math.max(after, 1) }
 }
 
-function revisionOf({ kv }: Event): number {
-  return kv === undefined ? 0 : decodeKeyValue(kv).modRevision
-}
-
 function eventsAfter(after: number, events: WatchResponse['events']): WatchResponse['events'] {
   const first = events.findIndex((event) => revisionOf(event) > after)
   return first < 0 ? [] : events.slice(first)
@@ -257,12 +272,12 @@ function isFromNow({ after, startRevision = 0 }: ResumableWatch): boolean {
 
 function positionAfter(
   watch: ResumableWatch,
-  { header, created, canceled, events }: WatchResponse,
+  { header, created, canceled, events, fragment }: WatchResponse,
 ): number | undefined {
   const last = events.at(-1)
-  // The header of a response with events may be ahead of them.
-  if (last !== undefined) return revisionOf(last)
   const { after, startRevision = 0 } = watch
+  // The header of a response with events may be ahead of them.
+  if (last !== undefined) return Math.max(after ?? 0, revisionOf(last) - (fragment ? 1 : 0))
   if (canceled || (created && !isFromNow(watch))) return after
   return Math.max(after ?? startRevision - 1, header?.revision ?? 0)
 }

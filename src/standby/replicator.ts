@@ -10,7 +10,7 @@ import { assert } from '../base/assert.ts'
 import { SerialQueue } from '../base/serial-queue.ts'
 import { UNKNOWN_LEASE_TTL } from '../client/lease-queries.ts'
 import { isRefusal, REFUSAL_TEXTS } from '../client/refusals.ts'
-import { FeedBreak, type WholeRevision } from '../client/revision-feed.ts'
+import { FeedBreak, type RevisionSlice } from '../client/revision-feed.ts'
 import type {
   AppendRequestInput,
   LeaseTtl,
@@ -116,7 +116,7 @@ export class Replicator {
     if (revision >= last) return
     const failed = new AbortController()
     const signal = AbortSignal.any([this.#signal, failed.signal])
-    const queue: WholeRevision[] = []
+    const queue: RevisionSlice[] = []
     let queuedBytes = 0
     let fedRevision = revision
     const writeQueue = (): Promise<void> => {
@@ -294,7 +294,7 @@ export class Replicator {
   }
 
   /** Skips the revisions that another process has written in the meantime. */
-  async #write(revisions: readonly WholeRevision[]): Promise<void> {
+  async #write(revisions: readonly RevisionSlice[]): Promise<void> {
     const first = revisions[0]?.revision
     if (first === undefined) return
     const last = first + revisions.length - 1
@@ -316,7 +316,7 @@ export class Replicator {
   }
 
   /** Sends as many revisions from `start` as fit in a request. */
-  async #writeNext(revisions: readonly WholeRevision[], start: number): Promise<void> {
+  async #writeNext(revisions: readonly RevisionSlice[], start: number): Promise<void> {
     const { source, standby, limits = REQUEST_LIMITS } = this.#ports
     if (this.#wentBack !== undefined) throw this.#wentBack
     assert(start >= 0, 'the standby has every revision before those in the queue')
@@ -363,7 +363,7 @@ function leadOf({ revision, enabled }: AuthMark, own: StandbyStatus): number {
 
 /** Returns 0 if even the revision at `start` is too large. */
 function countThatFits(
-  revisions: readonly WholeRevision[],
+  revisions: readonly RevisionSlice[],
   start: number,
   limits: typeof REQUEST_LIMITS,
 ): number {
@@ -378,6 +378,6 @@ function countThatFits(
   return end - start
 }
 
-function recordBytesOf({ changes }: WholeRevision): number {
+function recordBytesOf({ changes }: RevisionSlice): number {
   return changes.reduce((sum, { record }) => sum + record.length, 0)
 }

@@ -38,7 +38,12 @@ function batchOf(first: number, revisions: Uint8Array[][], isPacked: boolean): S
     return { ...progress, revisions: [], packed }
   }
   const changeOf = (record: Uint8Array) => ({ key: ZERO_KEY, isDeletion: false, lease: 0n, record })
-  const whole = revisions.map((one, at) => ({ revision: first + at, changes: one.map(changeOf) }))
+  const whole = revisions.map((one, at) => ({
+    revision: first + at,
+    firstSub: 0,
+    isLast: true,
+    changes: one.map(changeOf),
+  }))
   return { ...progress, revisions: whole }
 }
 

@@ -6,8 +6,9 @@ import {
   FeedCursor,
   followRevisions,
   type FeedBatch,
-  type WholeRevision,
+  type RevisionSlice,
 } from '../../src/client/revision-feed.ts'
+import { RevisionMark } from '../../src/client/revision-mark.ts'
 import { decodeWatchResponse, encodeWatchResponse } from '../../src/codec/generated/etcdserverpb.ts'
 import { encodeKeyValue } from '../../src/codec/generated/mvccpb.ts'
 import { builtEmbed } from '../console/built-embed.ts'
@@ -37,7 +38,7 @@ async function newSource(puts: number) {
 
 /** Reads up to `revision`, and leaves the feed open. */
 async function readTo(feed: AsyncGenerator<FeedBatch, void>, revision: number) {
-  const revisions: WholeRevision[] = []
+  const revisions: RevisionSlice[] = []
   while (revisions.at(-1)?.revision !== revision) {
     const { value } = await feed.next()
     if (value === undefined) throw new Error('the feed has ended')
@@ -67,7 +68,11 @@ describe('a revision feed', () => {
       { key: 'z', isDeletion: false, lease: 7n, record: '0a017a1004180420012a01763007' },
       { key: 'k0', isDeletion: true, lease: 0n, record: '0a026b30' },
     ])
-    expect((await feed.next()).value).toEqual({ revisions: [], revision: 4, sourceRevision: 4 })
+    expect((await feed.next()).value).toMatchObject({
+      revisions: [],
+      revision: 4,
+      sourceRevision: 4,
+    })
     stop.abort()
     for await (const batch of feed) expect(batch.revisions).toEqual([])
   })
@@ -109,7 +114,10 @@ describe('a revision feed', () => {
     for (let n = 0; n < 4; n++) {
       await until('a put', () => writer.ok('KV.Put', { key: Buffer.from('other') }))
     }
-    const second = readTo(followRevisions(client, { revision: 4, records }), 5)
+    const second = readTo(
+      followRevisions(client, { revision: 4, mark: RevisionMark.of(records ?? []) }),
+      5,
+    )
     await expect(second).rejects.toMatchObject({ kind: 'rolled-back' })
   })
 

@@ -1,6 +1,7 @@
 /** Records one chain: follows the source, polls its leases, and writes the log. */
 
 import { FeedBreak } from '../../client/revision-feed.ts'
+import { RevisionMark } from '../../client/revision-mark.ts'
 import { CLOCK_TOLERANCE_MS } from '../../server/apply/revision-stamps.ts'
 import type { SmallFiles } from '../stores/backup-store.ts'
 import { checksumOf } from '../chain/chain-check.ts'
@@ -225,7 +226,8 @@ export class Recorder {
   async #followOnce(signal: AbortSignal): Promise<void> {
     const { source, failures, pollMs } = this.#parts
     const { revision } = this.log.received
-    const from = { revision, records: this.#records, clusterId: this.chain.clusterId }
+    const mark = this.#records && RevisionMark.of(this.#records)
+    const from = { revision, mark, clusterId: this.chain.clusterId }
     let isNewWatch = true
     const onOutage = (error: unknown): void => {
       isNewWatch = true

@@ -6,6 +6,7 @@
 
 import { unpack } from 'msgpackr'
 import type { FeedOptions } from '../../client/revision-feed.ts'
+import { RevisionMark } from '../../client/revision-mark.ts'
 import type { Remote } from './port-calls.ts'
 import { lastRecordsOf, type BackupClock, type BackupSource, type SourceBatch } from '../ports.ts'
 import type { Tail, TailCalls } from './revision-tail.ts'
@@ -24,8 +25,9 @@ export function ownFeed(
       for (let position = from; options.signal?.aborted !== true;) {
         for await (const batch of followOnce(watch(position, options), tail, options)) {
           yield batch
-          const records = lastRecordsOf(batch) ?? position.records
-          position = { ...position, revision: batch.revision, records }
+          const records = lastRecordsOf(batch)
+          const mark = records ? RevisionMark.of(records) : position.mark
+          position = { ...position, revision: batch.revision, mark }
         }
       }
     } finally {

@@ -4,7 +4,7 @@
  * heartbeats would make months too slow.
  */
 
-import type { WholeRevision } from '../../../src/client/revision-feed.ts'
+import type { RevisionSlice } from '../../../src/client/revision-feed.ts'
 import { AlarmType } from '../../../src/codec/generated/etcdserverpb.ts'
 import { decodeKeyValue } from '../../../src/codec/generated/mvccpb.ts'
 import {
@@ -41,7 +41,7 @@ export class DrillCluster {
   wallOffMs = 0
   health: StandbyHealth
   readonly steps: Step[] = []
-  readonly revisions = new Map<number, WholeRevision>()
+  readonly revisions = new Map<number, RevisionSlice>()
   /**
    * All keys at each revision, as text. The checks rely on this instead of the product's hashes.
    */
@@ -183,7 +183,7 @@ export class DrillCluster {
       else this.#keys.set(key, Buffer.from(record).toString('hex'))
       return { key, record, isDeletion: type === 'delete', lease: decodeKeyValue(record).lease }
     })
-    this.revisions.set(revision, { revision, changes: fed })
+    this.revisions.set(revision, { revision, firstSub: 0, changes: fed, isLast: true })
     this.states.set(revision, this.#state)
   }
 }

@@ -32,8 +32,8 @@ export const SCENARIO_MUTANTS: readonly Mutant[] = [
     profile: 'undo',
     bug: 'the revision feed reorders the changes of a revision',
     file: 'client/revision-feed.ts',
-    was: 'return revisions',
-    is: 'return revisions.map(($one) => ({ ...$one, changes: $one.changes.toReversed() }))',
+    was: 'const slices = slicesOf(response)',
+    is: 'const slices = slicesOf(response).map(($one) => ({ ...$one, changes: $one.changes.toReversed() }))',
   },
   {
     name: 'stamps-lost-in-snapshot',

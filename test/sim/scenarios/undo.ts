@@ -12,6 +12,7 @@ import { differencesOf } from '../../../src/client/revert/differences.ts'
 import { RemoteKeys } from '../../../src/client/revert/remote-keys.ts'
 import { revert, type RevertOutcome } from '../../../src/client/revert/revert.ts'
 import { currentRevision, followRevisions } from '../../../src/client/revision-feed.ts'
+import type { RevisionMark } from '../../../src/client/revision-mark.ts'
 import { emptyHash } from '../../../src/mvcc/hash.ts'
 import { isTombstoneRecord, keyOf } from '../../../src/mvcc/kv.ts'
 import { encodeRevisionParts } from '../../../src/mvcc/revision.ts'
@@ -125,19 +126,24 @@ export class UndoScenario implements Scenario {
     this.#reverts.push({ range, past, base, now, end, outcomes, revisions })
   }
 
-  /** Restarts the feed now and then, from the records that it has. */
+  /** Restarts the feed now and then, from the revision that it has. */
   async #record(): Promise<never> {
     const { env, members } = this.clientContext
     const client = new ProductClient(env, members, 'feed')
     const draws = new SeededRandom(env.plan.seed, 'backup')
-    let records: readonly Uint8Array[] | undefined
+    let mark: RevisionMark | undefined
     const follow = async (): Promise<void> => {
-      for await (const batch of followRevisions(client, { revision: this.#recorded, records })) {
-        const revisions = batch.revisions.map(({ changes }) => changes.map(({ record }) => record))
+      let unfinished: Uint8Array[] = []
+      for await (const batch of followRevisions(client, { revision: this.#recorded, mark })) {
+        const revisions = batch.revisions.flatMap(({ firstSub, changes, isLast }) => {
+          if (firstSub === 0) unfinished = []
+          unfinished.push(...changes.map(({ record }) => record))
+          return isLast ? [unfinished] : []
+        })
         const entry = { type: 'revisions', time: 0, first: this.#recorded + 1, revisions } as const
         this.#files.push(encodeLog({ name: '', usersVersion: '', entries: [entry] }))
         this.#recorded = batch.revision
-        records = revisions.at(-1) ?? records
+        mark = batch.mark
         if (draws.chance(0.05)) break
       }
     }
