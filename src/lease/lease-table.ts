@@ -67,6 +67,7 @@ export class LeaseTable {
   /** In grant order. */
   readonly #leases: Map<bigint, Entry>
   readonly #leaseOfKey: SpreadMap<Entry>
+  #keyBytes = 0
   #observer: LeaseObserver | undefined
 
   /** Takes a checkpoint's leases, and each live key's lease as recorded in the store. */
@@ -93,6 +94,7 @@ export class LeaseTable {
     const checkpointed: Lease[] = []
     this.#leases.clear()
     this.#leaseOfKey.clear()
+    this.#keyBytes = 0
     for (const state of leases) {
       const known = before.get(state.id)
       const isKept = known?.grantIndex === state.grantIndex
@@ -124,6 +126,11 @@ export class LeaseTable {
   /** The number of keys that have a lease. */
   get keyCount(): number {
     return this.#leaseOfKey.size
+  }
+
+  /** The total length of those keys. */
+  get keyBytes(): number {
+    return this.#keyBytes
   }
 
   get(id: bigint): Lease | undefined {
@@ -194,13 +201,14 @@ export class LeaseTable {
       before.keys.delete(key)
     }
     if (id === 0n) {
-      if (before !== undefined) this.#leaseOfKey.delete(key)
+      if (before !== undefined) this.#detach(key)
       return
     }
     const lease = this.#leases.get(id)
     if (lease === undefined) assert(false, 'a key is attached to an existing lease', { lease: id })
     lease.keys.add(key)
     this.#leaseOfKey.set(key, lease)
+    if (before === undefined) this.#keyBytes += key.length
   }
 
   /** Detaches the keys of a range that a sweep deletes. Call `forget` for each key later. */
@@ -238,7 +246,12 @@ export class LeaseTable {
     const lease = this.#leaseOfKey.get(key)
     if (lease === undefined || lease.keys.has(key)) return lease
     lease.keys.purge(key)
-    this.#leaseOfKey.delete(key)
+    this.#detach(key)
     return undefined
+  }
+
+  #detach(key: Key): void {
+    this.#leaseOfKey.delete(key)
+    this.#keyBytes -= key.length
   }
 }

@@ -10,4 +10,7 @@ export function expectConsistentLeases(table: LeaseTable): void {
   const attached = new Map(table.attachments())
   expect(new Map(inSets)).toEqual(attached)
   expect(inSets).toHaveLength(attached.size)
+  // The keys of a sweep count until they are forgotten.
+  if (table.keyCount === attached.size)
+    expect(table.keyBytes).toBe([...attached.keys()].join('').length)
 }

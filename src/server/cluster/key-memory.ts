@@ -2,10 +2,11 @@
  * Keeps keys and leases from filling the heap, which would abort all members at once. Beyond their
  * fixed limit, the member raises the NOSPACE alarm, as at the quota.
  *
- * The index counts its own memory. Leases count generously, but only up to the size
- * of the whole heap. Deletions take memory too, until they are compacted, and may exceed the limit
- * by an eighth. Nobody can refuse the expiry of a lease, so the tombstones of its keys count in
- * advance.
+ * The index counts its own memory. Leases count generously, but only up to the size of the whole
+ * heap. Nobody can refuse the expiry of a lease, so the tombstones of its keys count in advance.
+ *
+ * Freeing keys never raises the alarm. A deletion takes memory until it is compacted, but that
+ * memory has an allowance beyond the limit, and a deletion that would exceed it is refused.
  */
 
 import type { HeapUsage } from '../../base/ports.ts'
@@ -35,10 +36,10 @@ const DELETION_SHARE = 1 / 8
 /** A store that is far beyond its limit can still delete this much between two compactions. */
 const DELETION_SHARE_MIN = 1 / 128
 /**
- * Tombstones that cannot be compacted yet are exempt, up to this share. The heap can still load
- * that.
+ * Deleted keys may take this share beyond the limit, which the heap can still load. It exceeds what
+ * deletions may fill, so that other writes still fit after the largest one.
  */
-const KEPT_SHARE = 1 / 7
+const ALLOWANCE_SHARE = 1 / 7
 /** The exemption leaves this share of the limit free, so that some writes fit again. */
 const REOPENED_SHARE = 1 / 32
 
@@ -49,7 +50,9 @@ export class KeyMemory {
   readonly #ports: KeyMemoryPorts
   #isRaising = false
   #hasStopped = false
-  #lastEstimate = Infinity
+  #lastTick = { addedBytes: Infinity, revision: 0, leases: 0 }
+  /** The latest value of `#addedBytes`. */
+  #settledBytes = 0
   /** The deleted keys that the compaction at this revision had to keep. */
   #kept = { revision: -1, keys: 0, bytes: 0 }
 
@@ -66,7 +69,7 @@ export class KeyMemory {
   mayLease(client: AccountClient): boolean {
     if (this.isFull) return true
     const { accounts } = this.#ports
-    const roomBytes = this.#fixedLimit(0) - this.#estimate - this.#adjustment
+    const roomBytes = this.#fixedLimit(0) - this.#countedBytes(Infinity)
     return accounts.mayLease(client, Math.min(roomBytes, accounts.governor.keyRoomBytes))
   }
 
@@ -79,13 +82,13 @@ export class KeyMemory {
    * between them.
    */
   get bytes(): number {
-    return (Math.max(0, this.#usedBytes + this.#adjustment) * this.limitBytes) / this.#fixedLimit(0)
+    return (this.#countedBytes(this.#heapBytes) * this.limitBytes) / this.#fixedLimit(0)
   }
 
   get isFull(): boolean {
     this.#noteCompaction()
-    const roomBytes = this.#alarmBytes - this.#adjustment
-    return this.#estimate >= roomBytes && this.#usedBytes >= roomBytes
+    const limit = this.#alarmBytes
+    return this.#countedBytes(Infinity) >= limit && this.#countedBytes(this.#heapBytes) >= limit
   }
 
   /**
@@ -106,6 +109,7 @@ export class KeyMemory {
   /** No alarm stops the entries that are already committed, as in a replay. */
   onApplied(): void {
     const { heap, applier } = this.#ports
+    this.#settledBytes = this.#addedBytes
     if (this.#hasStopped || fitsInHeap(heap, applier.store.index, applier.leases)) return
     this.#hasStopped = true
     reportFullHeap(heap)
@@ -114,15 +118,28 @@ export class KeyMemory {
   /** A member with less memory than the others may get all its writes through them. */
   tick(afterMs: number): void {
     const { applier, raiseAlarm, accounts } = this.#ports
-    accounts.governor.onKeys(this.#estimate, afterMs)
+    this.#settledBytes = this.#addedBytes
+    accounts.governor.onKeys(this.#settledBytes, afterMs)
     this.#noteCompaction()
-    const hasGrown = this.#estimate > this.#lastEstimate
-    this.#lastEstimate = this.#estimate
-    if (!hasGrown || this.#isRaising || !this.isFull) return
+    if (!this.#noteGrowth() || this.#isRaising || !this.isFull) return
     if (applier.alarms.isActive(AlarmType.NOSPACE)) return
     this.#isRaising = true
     const raised = raiseAlarm().finally(() => (this.#isRaising = false))
     inBackground('raising the NOSPACE alarm', raised)
+  }
+
+  /** Returns whether a write has added memory since the previous tick. */
+  #noteGrowth(): boolean {
+    const { store, leases } = this.#ports.applier
+    const last = this.#lastTick
+    const now = {
+      addedBytes: this.#addedBytes,
+      revision: store.currentRevision,
+      leases: leases.size,
+    }
+    this.#lastTick = now
+    const hasWritten = now.revision > last.revision || now.leases > last.leases
+    return hasWritten && now.addedBytes > last.addedBytes
   }
 
   /**
@@ -135,12 +152,9 @@ export class KeyMemory {
     if (revision === this.#kept.revision) return
     const keys = revision === currentRevision ? index.size - index.liveCount : 0
     const bytes = (keys * index.heapBytes) / (index.size || 1)
-    const limitBytes = this.#alarmBytes
-    const excessBytes = Math.max(
-      0,
-      this.#usedBytes + this.#leasedTombstoneBytes - limitBytes * (1 - REOPENED_SHARE),
-    )
-    this.#kept = { revision, keys, bytes: Math.min(bytes, excessBytes, limitBytes * KEPT_SHARE) }
+    const reopenedBytes = this.#alarmBytes * (1 - REOPENED_SHARE)
+    const excessBytes = Math.max(0, this.#addedWithin(this.#heapBytes) - reopenedBytes)
+    this.#kept = { revision, keys, bytes: Math.min(bytes, excessBytes) }
   }
 
   /** Only V8's heap counts leases here, so that their leak raises no alarm while the keys fit. */
@@ -162,12 +176,13 @@ export class KeyMemory {
 
   /**
    * A deletion adds its tombstones at once, so it must also fit into the memory that is really
-   * free.
+   * free. The tombstones of a pending sweep may not be in the heap yet.
    */
   #deletableBeside(usedBytes: number): number {
-    const realBytes = this.#estimate + Math.max(0, this.#ports.accounts.governor.keyRoomBytes)
+    const { accounts, applier } = this.#ports
+    const realBytes = this.#estimate + Math.max(0, accounts.governor.keyRoomBytes)
     const limitBytes = Math.min(this.#alarmBytes, realBytes) * (1 + DELETION_SHARE)
-    return Math.floor((limitBytes - usedBytes) / TOMBSTONE_BYTES)
+    return Math.floor((limitBytes - usedBytes) / TOMBSTONE_BYTES) - applier.store.unwrittenDeletions
   }
 
   /** A deletion of this many keys needs no free memory. */
@@ -175,15 +190,38 @@ export class KeyMemory {
     return Math.floor((this.#alarmBytes * DELETION_SHARE_MIN) / TOMBSTONE_BYTES)
   }
 
-  /** The tombstones of a large deletion reach the heap only while its records are written. */
-  get #comingBytes(): number {
-    return this.#ports.applier.store.unwrittenDeletions * TOMBSTONE_BYTES
+  /** The figure that raises the alarm, if keys and leases take at most `heapBytes`. */
+  #countedBytes(heapBytes: number): number {
+    const beyondAllowance = Math.min(this.#estimate, heapBytes) - this.#alarmBytes * ALLOWANCE_SHARE
+    return Math.max(0, this.#addedWithin(heapBytes) - this.#kept.bytes, beyondAllowance)
+  }
+
+  #addedWithin(heapBytes: number): number {
+    return Math.min(this.#addedBytes, heapBytes + this.#adjustment)
+  }
+
+  /**
+   * The memory that puts and grants have added. The index counts a sweep's tombstones only as it
+   * visits their keys, so this figure does not fall until the sweep has ended.
+   */
+  get #addedBytes(): number {
+    const floorBytes = this.#ports.applier.store.hasPendingSweeps ? this.#settledBytes : 0
+    return Math.max(this.#estimate + this.#adjustment, floorBytes)
+  }
+
+  /** Adds the future tombstones of leased keys, and subtracts the tombstones that exist. */
+  get #adjustment(): number {
+    const { size, liveCount } = this.#ports.applier.store.index
+    return this.#leasedKeys * LEASED_TOMBSTONE_BYTES - (size - liveCount) * TOMBSTONE_BYTES
   }
 
   get #usedBytes(): number {
+    return Math.min(this.#estimate, this.#heapBytes)
+  }
+
+  get #heapBytes(): number {
     const { heap, applier } = this.#ports
-    const heapBytes = Math.max(loadedBytes(applier.store.index, applier.leases), heap.usedBytes())
-    return Math.min(this.#estimate, heapBytes + this.#comingBytes)
+    return Math.max(loadedBytes(applier.store.index, applier.leases), heap.usedBytes())
   }
 
   get #count(): number {
@@ -191,18 +229,15 @@ export class KeyMemory {
     return store.index.size + leases.size
   }
 
-  get #adjustment(): number {
-    return this.#leasedTombstoneBytes - this.#kept.bytes
-  }
-
-  get #leasedTombstoneBytes(): number {
-    return this.#ports.applier.leases.keyCount * LEASED_TOMBSTONE_BYTES
+  /** The lease table forgets a sweep's keys only as their records are written. */
+  get #leasedKeys(): number {
+    const { store, leases } = this.#ports.applier
+    return Math.max(0, leases.keyCount - store.unwrittenDeletions)
   }
 
   get #estimate(): number {
     const { store, leases } = this.#ports.applier
-    const { size, keyBytes, heapBytes } = store.index
-    const leasedBytes = leases.keyCount * (LEASED_KEY_BYTES + keyBytes / (size || 1))
-    return heapBytes + this.#comingBytes + leasedBytes + this.#leaseBytes
+    const leasedBytes = this.#leasedKeys * LEASED_KEY_BYTES + leases.keyBytes
+    return store.index.heapBytes + leasedBytes + this.#leaseBytes
   }
 }
