@@ -199,17 +199,22 @@ export async function openStorage(
   const { unsafeNoFsync, maxConnections, memory } = config
   const extraOpenTables = extraTablesMax(openFilesLimit(), maxConnections, memory.extraOpenTables)
   const writeBufferBytes = writeBufferFor(config.quotaBackendBytes, memory.writeBufferBytes)
-  const limits = { unsafeNoFsync, memory: { ...memory, extraOpenTables, writeBufferBytes } }
+  const loadedLogBytes = 2 * memory.checkpointBytes
+  const limits = {
+    unsafeNoFsync,
+    loadedLogBytes,
+    memory: { ...memory, extraOpenTables, writeBufferBytes },
+  }
   // The host of an embedded server may keep the pool busy.
   const appendsInPool = ownsProcess && memory.limitBytes < LOG_THREAD_LIMIT_BYTES
   const stores = await openStores(opened.directory, { ...options, ...limits, appendsInPool })
   if (!stores.ok) return stores
-  const { entries, bytes } = stores.storage.recoveredLog
+  const { entries, compacted, bytes } = stores.storage.recoveredLog
   options.logger.info('opened the data directory', {
     path: opened.directory.path,
     log: opened.directory.log,
     state: opened.directory.state,
-    'log-entries': entries.length,
+    'log-entries': (entries.at(-1)?.index ?? compacted) - compacted,
     'log-bytes': bytes,
     'direct-writes': stores.storage.log.isDirect === true,
     'took-ms': Math.round(CLOCK.nowMs() - startMs),

@@ -95,7 +95,7 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
     extraOpenTables: Math.floor(share(1, 2 * GIB) / TABLE_INDEX_BYTES),
     /** The newest revisions, for watchers that are a little behind. */
     recentBytes: share(1, 8 * MIB),
-    /** The size of the log that triggers a checkpoint. A starting member loads twice this much. */
+    /** The size of the log that triggers a checkpoint. A start loads up to twice this much. */
     checkpointBytes: share(2, 64 * MIB),
     /** Entries that the leader has accepted and not yet committed. */
     uncommittedBytes: share(2, GIB),
@@ -141,6 +141,11 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
       ? Math.max(shares.backupTailBytes >> 2, 256 * KIB)
       : shares.backupTailBytes,
     // The following figures are limits rather than shares, so they may overlap.
+    /**
+     * The limit for committed entries that wait on disk. The log takes about 70 bytes of memory for
+     * each that was written alone.
+     */
+    unappliedEntries: Math.min(Math.max(Math.floor(roomBytes / KIB), 2 ** 16), 2 ** 21),
     /**
      * Clients leave this much unused, so that a new leader can update its followers and its backup.
      */

@@ -1,11 +1,15 @@
 /**
- * The log. Memory is a cache of it: old applied entries are evicted, and only their terms stay.
+ * The log. Memory is a cache of it: old entries are evicted, and only their terms stay.
  *
  *      compacted      | on disk only      | in memory
  *   ... snapshotIndex | first ... evicted | ... applied ... applying ... committed ... last
  *                                                           ... durable (on disk) ... last
  *
- * Invariant: snapshotIndex <= evicted <= applied <= applying <= committed <= lastIndex.
+ * On a member whose state is slow, `evicted` moves beyond `applying`. The entries between them are
+ * read back from the disk to be applied. Unapplied membership changes always stay in memory.
+ *
+ * Invariant: snapshotIndex <= applied <= applying <= committed <= lastIndex.
+ * Invariant: snapshotIndex <= evicted, and every evicted entry is committed and durable.
  * Invariant: applying <= durable <= lastIndex. The log up to `durable` matches the disk. Later
  * entries are unstable, and at most one write of them is in flight.
  * Invariant: indexes are contiguous and terms never decrease.
@@ -71,8 +75,10 @@ const APPLY_ENTRIES_MAX = 1000
 
 export class RaftLog {
   #entries: Entry[] = []
-  /** Indexes of the membership changes among the entries, ascending. */
-  #confIndexes: number[] = []
+  /** The membership changes that are unapplied or among the entries, ascending. */
+  #confChanges: Entry[] = []
+  /** The evicted entries that are to be applied next. */
+  #readBack: readonly Entry[] = []
   #snapshotIndex: number
   #evicted: number
   /** The terms from snapshotIndex to `evicted`, ascending. Never empty. */
@@ -96,7 +102,10 @@ export class RaftLog {
     this.#snapshotIndex = initial.snapshotIndex
     this.#evicted = initial.snapshotIndex
     this.#terms = [{ index: initial.snapshotIndex, term: initial.snapshotTerm }]
-    for (const entry of initial.entries) this.#push(entry)
+    for (const entry of initial.entries) {
+      if (entry.index > (initial.evicted ?? 0)) this.#push(entry)
+      else this.#addEvicted(entry)
+    }
     this.#durable = this.lastIndex
     this.#applied = initial.applied
     this.#applying = initial.applied
@@ -104,7 +113,13 @@ export class RaftLog {
     // it.
     this.#committed = Math.max(initial.hardState.commit, initial.applied)
     this.#checkPositions()
-    this.#countApplying(this.slice(this.firstIndex, this.#applying, Infinity))
+    this.#countApplying(this.slice(this.#evicted + 1, this.#applying, Infinity))
+  }
+
+  #addEvicted(entry: Entry): void {
+    this.#noteTerm(entry)
+    this.#evicted = entry.index
+    if (entry.type === 'EntryConfChange') this.#confChanges.push(entry)
   }
 
   /** The index before the first entry that is still here. */
@@ -145,7 +160,7 @@ export class RaftLog {
     return this.#durable
   }
 
-  /** The payload of the entries after `applying`. */
+  /** The payload of the entries in memory after `applying`. */
   get unappliedBytes(): number {
     return this.#unappliedBytes
   }
@@ -254,12 +269,11 @@ export class RaftLog {
 
   /** Returns the index of the first membership change at or after `index`, or Infinity. */
   confChangeFrom(index: number): number {
-    return this.#confIndexes.find((one) => one >= index) ?? Infinity
+    return this.#confChanges.find((one) => one.index >= index)?.index ?? Infinity
   }
 
   get unappliedConfChanges(): Entry[] {
-    const indexes = this.#confIndexes.filter((index) => index > this.applied)
-    return indexes.flatMap((index) => this.entry(index) ?? [])
+    return this.#confChanges.filter(({ index }) => index > this.applied)
   }
 
   commitTo(index: number): void {
@@ -301,14 +315,37 @@ export class RaftLog {
     return this.#applying < Math.min(this.#committed, this.#durable, limit)
   }
 
+  /** Whether the next entry to apply must first be read from the disk. */
+  get needsReadBack(): boolean {
+    return this.#applying < this.#evicted && this.#readBack.length === 0
+  }
+
+  /** Ignores entries that a snapshot has overtaken during their read. */
+  onReadBack(entries: readonly Entry[]): void {
+    if (entries[0]?.index !== this.#applying + 1) return
+    for (const { index, term } of entries) {
+      assert(index <= this.#evicted && term === this.term(index), 'a wrong entry was read back')
+    }
+    this.#readBack = entries
+  }
+
   /** Hands out the next entries to apply: committed, and durable here. */
   beginApply(maxBytes: number, limit = Infinity): Entry[] {
     const to = Math.min(this.#committed, this.#durable, limit)
     if (this.#applying >= to) return []
     const last = Math.min(to, this.#applying + APPLY_ENTRIES_MAX)
-    const entries = this.slice(this.#applying + 1, last, maxBytes)
+    const isEvicted = this.#applying < this.#evicted
+    const entries = isEvicted
+      ? this.#takeReadBack(last - this.#applying, maxBytes)
+      : this.slice(this.#applying + 1, last, maxBytes)
     this.#applying += entries.length
-    this.#countApplying(entries)
+    if (!isEvicted) this.#countApplying(entries)
+    return entries
+  }
+
+  #takeReadBack(count: number, maxBytes: number): Entry[] {
+    const entries = sliceWithin(this.#readBack, 0, Math.min(count, this.#readBack.length), maxBytes)
+    this.#readBack = this.#readBack.slice(entries.length)
     return entries
   }
 
@@ -337,20 +374,31 @@ export class RaftLog {
     this.#packed = this.#applied
   }
 
-  /** Evicts the entries up to `index`, but stops when only `keptBytes` are left. */
+  /** Evicts all that it may, once the payload of the unapplied entries exceeds `maxBytes`. */
+  shrinkUnapplied(maxBytes: number): void {
+    const index = Math.min(this.#committed, this.#durable)
+    if (this.#unappliedBytes <= maxBytes || index <= Math.max(this.#applying, this.#evicted)) return
+    this.#evict(index, -Infinity)
+  }
+
+  /** Evicts the entries up to `index`, but stops when only `keptBytes` are cached. */
   #evict(index: number, keptBytes: number): void {
     let count = 0
     for (const entry of this.#entries) {
       if (entry.index > index || this.#cachedBytes <= keptBytes) break
-      if (entry.term !== this.#terms.at(-1)?.term) {
-        this.#terms.push({ index: entry.index, term: entry.term })
-      }
-      this.#cachedBytes -= entryBytes(entry)
+      this.#noteTerm(entry)
+      if (entry.index <= this.#applying) this.#cachedBytes -= entryBytes(entry)
+      else this.#unappliedBytes -= entry.data.length
       count++
     }
     this.#entries = this.#entries.slice(count)
     this.#evicted += count
-    this.#confIndexes = this.#confIndexes.filter((one) => one > this.#evicted)
+    const gone = Math.min(this.#evicted, this.#applied)
+    this.#confChanges = this.#confChanges.filter((one) => one.index > gone)
+  }
+
+  #noteTerm({ index, term }: Entry): void {
+    if (term !== this.#terms.at(-1)?.term) this.#terms.push({ index, term })
   }
 
   /** Drops entries <= `index`, which must be applied. Does nothing if they are already gone. */
@@ -372,7 +420,8 @@ export class RaftLog {
     assert(this.#applied === this.#applying, 'a snapshot replaces the log while it is applied')
     assert(index > this.#committed, 'a snapshot is behind the log')
     this.#entries = []
-    this.#confIndexes = []
+    this.#confChanges = []
+    this.#readBack = []
     this.#unappliedBytes = 0
     this.#cachedBytes = 0
     this.#snapshotIndex = index
@@ -389,7 +438,7 @@ export class RaftLog {
     assert(from > this.#committed, 'a conflict must not replace a committed entry')
     this.#unappliedBytes -= this.payloadBytes(from, this.lastIndex)
     this.#entries.length = from - this.#evicted - 1
-    while ((this.#confIndexes.at(-1) ?? 0) >= from) this.#confIndexes.pop()
+    while ((this.#confChanges.at(-1)?.index ?? 0) >= from) this.#confChanges.pop()
     this.#durable = Math.min(this.#durable, from - 1)
     if (this.#write !== undefined) this.#write.validTo = Math.min(this.#write.validTo, from - 1)
   }
@@ -402,13 +451,14 @@ export class RaftLog {
     }
     this.#entries.push(entry)
     this.#unappliedBytes += entry.data.length
-    if (entry.type === 'EntryConfChange') this.#confIndexes.push(entry.index)
+    if (entry.type === 'EntryConfChange') this.#confChanges.push(entry)
   }
 
   #checkPositions(): void {
     const holds =
       this.#snapshotIndex <= this.#evicted &&
-      this.#evicted <= this.#applied &&
+      this.#snapshotIndex <= this.#applied &&
+      this.#evicted <= Math.min(this.#committed, this.#durable) &&
       this.#applied <= this.#applying &&
       this.#applying <= this.#committed &&
       this.#committed <= this.lastIndex &&

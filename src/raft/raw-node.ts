@@ -75,6 +75,8 @@ export class RawNode {
   #durableCommit: number
   #isAppendDelayed = false
   #isApplyDelayed = false
+  /** The first tick at which entries may be read back. It is Infinity during such a read. */
+  #readBackTick = 0
 
   constructor(config: RaftConfig) {
     this.#raft = new Raft(config)
@@ -121,7 +123,7 @@ export class RawNode {
     return this.#raft.log.lastTerm
   }
 
-  /** The payload of the entries that no Ready has handed out to be applied yet. */
+  /** The payload of the entries in memory that no Ready has handed out to be applied yet. */
   get unappliedBytes(): number {
     return this.#raft.log.unappliedBytes
   }
@@ -131,9 +133,15 @@ export class RawNode {
     return this.#raft.log.unappliedConfChanges
   }
 
-  /** Whether the next Ready will have committed entries. */
-  get hasEntriesToApply(): boolean {
-    return this.#hasCommitted()
+  /** The last index that a Ready has handed out to be applied. */
+  get applying(): number {
+    return this.#raft.log.applying
+  }
+
+  /** Whether committed entries wait for more than their turn: they are delayed, or on disk only. */
+  get isApplyBehind(): boolean {
+    const { log } = this.#raft
+    return log.applying < log.evicted || (this.#isApplyDelayed && log.hasCommitted())
   }
 
   /** Whether this follower has missed several heartbeats in a row. */
@@ -238,10 +246,14 @@ export class RawNode {
   }
 
   /**
-   * Passes the result of a read. If it failed, compact the log beyond it first, and pass nothing.
+   * Passes the result of a read, or nothing if it failed. A read for this member is then repeated
+   * after a tick. For a follower, compact the log beyond the failed read first.
    */
   fetched(request: LogFetch, entries: readonly Entry[]): void {
-    onFetched(this.#raft, request, entries)
+    const raft = this.#raft
+    if (request.to !== raft.id) return onFetched(raft, request, entries)
+    raft.log.onReadBack(entries)
+    this.#readBackTick = raft.ticks + (entries.length > 0 ? 0 : 1)
   }
 
   /** The snapshot that is accepted but not installed yet. Others are ignored until it is. */
@@ -277,7 +289,7 @@ export class RawNode {
     this.#isAppendDelayed = isDelayed
   }
 
-  /** While this is set, Readys carry no committed entries. */
+  /** While this is set, Readys carry no committed entries, and those leave memory. */
   delayApply(isDelayed: boolean): void {
     this.#isApplyDelayed = isDelayed
   }
@@ -293,6 +305,7 @@ export class RawNode {
       raft.snapshotsToSend.length > 0 ||
       raft.fetches.length > 0 ||
       this.#hasCommitted() ||
+      this.#mayReadBack() ||
       this.#mayAppend() ||
       this.#maySendPromises() ||
       this.#mayInstall() ||
@@ -322,6 +335,8 @@ export class RawNode {
       applyBytes > 0 && this.#hasCommitted()
         ? raft.log.beginApply(Math.min(this.#maxCommittedBytes, applyBytes), this.#applyLimit)
         : []
+    this.#evictUnapplied()
+    this.#requestReadBack()
     const snapshot = this.#takeSnapshot()
     const snapshotsToSend = this.#takeSnapshotsDue()
     // An object literal with spreads would cost more than the rest of the turn.
@@ -341,8 +356,27 @@ export class RawNode {
 
   /** A pending snapshot already contains everything that is committed here. */
   #hasCommitted(): boolean {
-    if (this.#isApplyDelayed) return false
+    if (this.#isApplyDelayed || this.#raft.log.needsReadBack) return false
     return this.#raft.offer === undefined && this.#raft.log.hasCommitted(this.#applyLimit)
+  }
+
+  /** A member that keeps up may have a leader's whole burst uncommitted, and another to apply. */
+  #evictUnapplied(): void {
+    const { maxCachedBytes = Infinity, maxUncommittedBytes } = this.#raft.config
+    const burstBytes = this.#isApplyDelayed ? 0 : 2 * maxUncommittedBytes
+    this.#raft.log.shrinkUnapplied(maxCachedBytes + burstBytes)
+  }
+
+  #mayReadBack(): boolean {
+    const { log, offer, ticks } = this.#raft
+    return log.needsReadBack && offer === undefined && ticks >= this.#readBackTick
+  }
+
+  #requestReadBack(): void {
+    if (!this.#mayReadBack()) return
+    const { id, log, fetches } = this.#raft
+    this.#readBackTick = Infinity
+    fetches.push({ to: id, first: log.applying + 1, last: log.evicted })
   }
 
   /** The index before the first membership change whose commit is not on disk. */

@@ -207,8 +207,8 @@ export interface Append {
 }
 
 /**
- * A request for the entries from `first` on, for the follower `to`. Any number up to `last` will
- * do.
+ * A request for the entries from `first` on. Any number up to `last` will do. `to` is a follower,
+ * or this member itself, which will apply them.
  */
 export interface LogFetch {
   readonly to: MemberId
@@ -252,6 +252,11 @@ export interface InitialState {
   readonly snapshotIndex: number
   readonly snapshotTerm: number
   readonly entries: readonly Entry[]
+  /**
+   * The committed entries up to this index stay on disk. Of those, `entries` needs only the
+   * membership changes, the first of each term and the last, and only the changes need their data.
+   */
+  readonly evicted?: number
   /** The state machine's applied index; later entries are handed out again. */
   readonly applied: number
   /** The index of the last founding entry, while those are uncommitted. See RaftLog. */
@@ -273,7 +278,7 @@ export interface RaftConfig {
   readonly maxInflightBytes: number
   /** Limits a leader's uncommitted payload. A proposal is always accepted if there is none. */
   readonly maxUncommittedBytes: number
-  /** Limits the applied entries in memory. Without it, none is evicted. */
+  /** Limits the entries in memory that are applied, or delayed. Without it, none is evicted. */
   readonly maxCachedBytes?: number
   /** Entries to apply per Ready; maxBytesPerMessage when not given. */
   readonly maxCommittedBytesPerReady?: number

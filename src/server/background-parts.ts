@@ -118,6 +118,8 @@ function buildLeadership(
       'its disk stalls': () => raftNode.isStalled,
       'its state is corrupt': () => stateGuard.refusal() !== undefined,
       'its disk cannot keep up': () => isDiskSlow({ raftNode, backlog, peers }, electionTimeoutMs),
+      'its state is far behind': () =>
+        raftNode.isApplyBehind && applier.appliedTerm < raftNode.term,
       'its entries are lost': () => commitWatch.isStuck,
     },
     appliedTerm: () => applier.appliedTerm,

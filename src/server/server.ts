@@ -357,7 +357,7 @@ export class MemberServer {
     const { raftNode, backlog } = this.#parts
     const isReceiving = this.#options.transport.isReceivingEntries?.(raftNode.leader) === true
     return {
-      isBelowLowWater: backlog.isBelowLowWater && !raftNode.isStalled,
+      isBelowLowWater: backlog.isBelowLowWater && !raftNode.isStalled && !raftNode.isApplyBehind,
       isBusy: raftNode.awaitsDisk || isReceiving,
     }
   }

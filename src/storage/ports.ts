@@ -25,6 +25,8 @@ export interface StorageOptions {
   /** This process has just written the tables, so they need no check. */
   readonly hasNewTables?: boolean
   readonly memory?: LevelMemory
+  /** Limits the committed entries that a start keeps in memory. See `RecoveredLog.evicted`. */
+  readonly loadedLogBytes?: number
 }
 
 /** The memory of the records' database. */
@@ -46,8 +48,13 @@ export interface LogBlock {
 
 export interface RecoveredLog {
   readonly hardState: HardState
-  /** Contiguous, ascending, the first is `compacted` + 1; empty for a new log. */
+  /** Ascending from `compacted` + 1 to the last, without gaps after `evicted`. Empty in a new log. */
   readonly entries: readonly Entry[]
+  /**
+   * The entries up to this index were left on disk. Of those, `entries` has the membership changes,
+   * and has the first, the last and the first of each term without their data.
+   */
+  readonly evicted: number
   /**
    * The last compacted index, or 0. A checkpoint below it means that the state store lost its
    * newest checkpoint, and the member cannot start.

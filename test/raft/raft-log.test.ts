@@ -45,6 +45,28 @@ test('counts the unapplied payload across appends, conflicts, applies and snapsh
   expect([...seen, log.unappliedBytes]).toEqual([320, 4020, 4000, 0])
 })
 
+test('evicts unapplied entries only once they are committed and durable, and reads them back', () => {
+  const log = logOf()
+  const change: Entry = { ...entry(2, 1, 10), type: 'EntryConfChange' }
+  const entries = [entry(1, 1, 10), change, entry(3, 2, 10), entry(4, 2, 10)]
+  log.maybeAppend(0, 0, entries)
+  log.commitTo(3)
+  log.shrinkUnapplied(0)
+  expect(log.evicted).toBe(0)
+  log.beginWrite()
+  log.finishWrite()
+  log.shrinkUnapplied(40)
+  expect(log.evicted).toBe(0)
+  log.shrinkUnapplied(39)
+  expect([log.evicted, log.unappliedBytes, log.needsReadBack]).toEqual([3, 10, true])
+  expect([terms(log), log.unappliedConfChanges]).toEqual([[1, 1, 2, 2], [change]])
+  log.onReadBack(entries.slice(0, 3))
+  log.commitTo(4)
+  expect([log.beginApply(Infinity, 1), log.beginApply(Infinity), log.beginApply(Infinity)]).toEqual(
+    [entries.slice(0, 1), entries.slice(1, 3), entries.slice(3)],
+  )
+})
+
 /** The log as an array of terms, index 1 first, done the obvious way. */
 class NaiveLog {
   terms: number[] = []

@@ -31,7 +31,7 @@ import { removedMessage, standAlone, type ForcePorts, type Survivor } from './fo
 import { FOUNDING_TERM, foundingEntries, unsettledEnd } from './founding-entries.ts'
 import type { ClusterIdentity, Origin } from './origin.ts'
 import { membershipAtEnd } from '../apply/log-membership.ts'
-import { survivorAtEnd } from './log-revision.ts'
+import { entriesAfter, survivorAtEnd } from './log-revision.ts'
 import { RecountingBackend } from '../snapshot/recounting-backend.ts'
 import { loadCheck } from '../heap-check.ts'
 import { findImage } from '../snapshot/index-image.ts'
@@ -218,7 +218,8 @@ async function restart(
   const refusal = async (): Promise<string | undefined> => {
     if (checkSurvivor === undefined) return undefined
     const check = loadCheck(options.heap, checkpoint.leases.length)
-    return checkSurvivor(await survivorAtEnd(state, checkpoint, found.entries, logger, check))
+    const entries = entriesAfter(checkpoint.appliedIndex, found, log)
+    return checkSurvivor(await survivorAtEnd(state, checkpoint, entries, logger, check))
   }
   const alone = await standAlone(log, found, checkpoint, { ...options, refusal })
   if (!alone.ok) return alone
@@ -245,7 +246,7 @@ async function followInstalled(
   let found = recovered
   if (found.compacted < appliedIndex && termAt(found, appliedIndex) !== appliedTerm) {
     await log.reset(appliedIndex)
-    found = { ...found, entries: [], compacted: appliedIndex }
+    found = { ...found, entries: [], evicted: 0, compacted: appliedIndex }
   }
   if (found.hardState.term < appliedTerm) {
     const hardState = { term: appliedTerm, vote: NO_MEMBER, commit: appliedIndex }
@@ -256,8 +257,8 @@ async function followInstalled(
 }
 
 function termAt({ entries }: RecoveredLog, index: number): number | undefined {
-  const first = entries[0]?.index ?? 0
-  return entries[index - first]?.term
+  if (index > (entries.at(-1)?.index ?? 0)) return undefined
+  return entries.findLast((entry) => entry.index <= index)?.term
 }
 
 /** The identity on disk wins, but the operator may have meant another cluster. */
@@ -365,6 +366,7 @@ function newRawNode(checkpoint: Checkpoint, log: RecoveredLog, options: Bootstra
       confState: checkpoint.confState,
       applied: checkpoint.appliedIndex,
       lastFoundingIndex: unsettledEnd(checkpoint, log),
+      evicted: log.evicted,
       ...beginningOf(checkpoint, log),
     },
   })

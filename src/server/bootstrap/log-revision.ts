@@ -7,7 +7,7 @@ import type { Backend, BackendRecord, Logger } from '../../base/ports.ts'
 import { keyFromBytes, type Key } from '../../base/key.ts'
 import { LeaseTable } from '../../lease/lease-table.ts'
 import type { Entry } from '../../raft/types.ts'
-import type { StateStore } from '../../storage/ports.ts'
+import type { RaftLogStore, RecoveredLog, StateStore } from '../../storage/ports.ts'
 import { Applier } from '../apply/applier.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import type { CheckLoad } from '../heap-check.ts'
@@ -15,11 +15,26 @@ import { findImage } from '../snapshot/index-image.ts'
 import { restoreState } from '../snapshot/restore-state.ts'
 import type { Survivor } from './forced-cluster.ts'
 
-/** Skips the entries that the checkpoint already includes. It loads an index of its own. */
+/** Yields the whole entries after `index`, including those that the start has left on disk. */
+export async function* entriesAfter(
+  index: number,
+  { entries, evicted }: RecoveredLog,
+  log: Pick<RaftLogStore, 'read'>,
+): AsyncGenerator<Entry> {
+  let last = index
+  while (last < evicted) {
+    const read = await log.read(last + 1, evicted)
+    last += read.length
+    yield* read
+  }
+  yield* entries.filter((entry) => entry.index > last)
+}
+
+/** `entries` follow the checkpoint. It loads an index of its own. */
 export async function survivorAtEnd(
   state: StateStore,
   checkpoint: Checkpoint,
-  entries: readonly Entry[],
+  entries: AsyncIterable<Entry>,
   logger: Logger,
   check?: CheckLoad,
 ): Promise<Survivor> {
@@ -28,8 +43,7 @@ export async function survivorAtEnd(
   const leases = new LeaseTable(checkpoint.leases, leaseOfKey)
   // No deletion becomes a sweep, because nothing here would finish it.
   const applier = new Applier(store, leases, checkpoint, () => undefined, Infinity)
-  for (const entry of entries) {
-    if (entry.index <= checkpoint.appliedIndex) continue
+  for await (const entry of entries) {
     if (entry.type === 'EntryNormal') applier.applyNormal(entry)
     else applier.applyConfChange(entry, () => checkpoint.confState)
   }

@@ -25,6 +25,7 @@ export type ReasonToLeave =
   | 'its disk stalls'
   | 'its state is corrupt'
   | 'its disk cannot keep up'
+  | 'its state is far behind'
   | 'its entries are lost'
 
 export interface LeadershipPorts {
@@ -117,7 +118,12 @@ export class Leadership {
     if (this.#isDue('its state is corrupt') && this.#transferToAnyVoter('its state is corrupt')) {
       this.#pause('its state is corrupt', CORRUPT_PAUSE_MS)
     }
-    if (this.#isDue('its disk cannot keep up')) this.#searchForBetterDisk()
+    // Such a leader serves nobody, so it never backs off.
+    if (this.#isDue('its state is far behind'))
+      this.#searchForBetterDisk('its state is far behind', 0)
+    if (this.#isDue('its disk cannot keep up')) {
+      this.#searchForBetterDisk('its disk cannot keep up', this.#ports.electionTimeoutMs)
+    }
     if (this.#isDue('its entries are lost')) this.#resign()
   }
 
@@ -153,24 +159,23 @@ export class Leadership {
    * a better disk. Without one the leader stays, so the leadership does not circle among slow
    * disks.
    */
-  #searchForBetterDisk(): void {
+  #searchForBetterDisk(reason: ReasonToLeave, pauseMs: number): void {
     const { progress, commit, leadTransferee } = this.#raftNode.status()
     if (leadTransferee !== NO_MEMBER) return
-    this.#pause('its disk cannot keep up', this.#ports.electionTimeoutMs)
+    this.#pause(reason, pauseMs)
     for (const [id, { isLearner, match }] of progress) {
       if (id === this.#raftNode.memberId || isLearner || match < commit) continue
-      inBackground('the search for a successor', this.#offer(id))
+      inBackground('the search for a successor', this.#offer(id, reason, pauseMs))
     }
   }
 
-  async #offer(id: MemberId): Promise<void> {
+  async #offer(id: MemberId, reason: ReasonToLeave, pauseMs: number): Promise<void> {
     const { intakeOf, electionTimeoutMs } = this.#ports
-    const reason = 'its disk cannot keep up'
     const intake = await intakeOf(id, electionTimeoutMs)
     // An older member cannot tell, but it never hands back either.
     const isBetter = intake === 'unknown' || intake?.isBelowLowWater === true
     if (isBetter && this.#holds(reason) && this.#transfer(id, reason, false)) {
-      this.#pause(reason, SLOW_DISK_PAUSE * electionTimeoutMs)
+      this.#pause(reason, SLOW_DISK_PAUSE * pauseMs)
     }
   }
 

@@ -12,6 +12,7 @@ import type { RawNode } from '../../raft/raw-node.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import type { RaftLogStore, StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
+import { LogBacklog } from './log-backlog.ts'
 import { PauseRecovery } from './pause-recovery.ts'
 import { firstRequestId, Proposer, type ProposalSink } from './proposer.ts'
 import { RaftNode } from './raft-node.ts'
@@ -61,6 +62,7 @@ export class Consensus {
   readonly proposer: Proposer
   readonly readIndex: ReadIndex
   readonly #ports: ConsensusPorts
+  readonly #logBacklog: LogBacklog
   readonly #pauseRecovery: PauseRecovery
   readonly #timeoutCause: TimeoutCause
 
@@ -70,8 +72,10 @@ export class Consensus {
     const { raw, applier, state, activeSinceMs, isPaused, onSynced, callCount } = ports
     const unappliedBytes = (): number => raw.unappliedBytes
     const backlog = new StateBacklog({ state, unappliedBytes, isPaused, logger }, options)
+    this.#logBacklog = new LogBacklog({ raw, log: ports.log, logger }, options.memory)
     const raftNode = new RaftNode(raw, ports.log, {
       backlog,
+      logBacklog: this.#logBacklog,
       onSynced,
       callCount,
       heartbeatIntervalMs,
@@ -140,6 +144,7 @@ export class Consensus {
    */
   tick(afterMs: number, lateMs: number): void {
     if (!this.raftNode.isInstalling) this.backlog.tick(afterMs)
+    this.#logBacklog.tick()
     this.#pauseRecovery.tick(afterMs, lateMs)
     this.proposer.expire()
     this.proposer.retryHeld()

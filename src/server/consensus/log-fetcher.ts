@@ -1,6 +1,7 @@
 /**
- * Reads the entries that Raft requests for followers. The state has them too, so a failed read is
- * not fatal: the log then begins after them, and the follower gets a snapshot.
+ * Reads the entries that Raft requests from the disk. A failed read is not fatal. If it was for a
+ * follower, the log then begins after those entries, and the follower gets a snapshot. If this
+ * member was to apply them, it tries again.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -44,7 +45,8 @@ export class LogFetcher {
       entries = await log.read(request.first, request.last)
       this.#failure = undefined
     } catch (error) {
-      if (request.first >= raw.status().firstIndex) this.#onFailed(request, error)
+      const isNeeded = request.first >= raw.status().firstIndex && raw.pendingSnapshot === undefined
+      if (isNeeded) this.#onFailed(request, error)
     }
     this.#pending.delete(request)
     raw.fetched(request, entries)
@@ -52,12 +54,18 @@ export class LogFetcher {
 
   #onFailed({ to, first }: LogFetch, error: unknown): void {
     const { raw, clock, logger } = this.#ports
+    const fields = { index: first, error: reasonOf(error) }
+    const isNew = this.#failure?.term !== raw.term
+    if (isNew) this.#failure = { term: raw.term, sinceMs: clock.nowMs() }
+    // A snapshot has only the entries that this member has applied.
+    if (first > raw.status().applied) {
+      if (isNew) logger.error('failed to read unapplied entries of the raft log; retrying', fields)
+      return
+    }
     logger.warn('failed to read old entries of the raft log; the member gets a snapshot', {
       'remote-peer-id': to,
-      index: first,
-      error: reasonOf(error),
+      ...fields,
     })
-    if (this.#failure?.term !== raw.term) this.#failure = { term: raw.term, sinceMs: clock.nowMs() }
     raw.compactLog(first)
   }
 }

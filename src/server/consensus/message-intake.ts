@@ -1,71 +1,57 @@
 /**
- * Passes the other members' messages to Raft, as fast as this member can store and apply them.
+ * Passes the other members' messages to Raft.
  *
- * While the state disk's backlog is full, a leader refuses forwarded proposals and a follower holds
- * back its leader's entries. So does a follower whose log stalls, or its responses would pile up,
- * and one whose CPU applies entries more slowly than they arrive.
+ * While the state disk's backlog is full, a leader refuses forwarded proposals, and a follower
+ * stops applying. The follower still appends its leader's entries, so that it helps to commit them,
+ * until they reach their bound on disk.
  */
 
 import { decodeConfChange } from '../../codec/generated/quoratepb.ts'
 import type { RawNode } from '../../raft/raw-node.ts'
-import { NO_MEMBER, type Message, type MsgApp, type MsgProp } from '../../raft/types.ts'
-import { HeldAppends } from './held-appends.ts'
+import type { Message, MsgApp, MsgProp } from '../../raft/types.ts'
+import type { LogBacklog } from './log-backlog.ts'
 import type { StateBacklog } from './state-backlog.ts'
 
-export type IntakeBacklog = Pick<
-  StateBacklog,
-  'limit' | 'room' | 'isPressed' | 'hasRoomFor' | 'isOverrun'
->
+export interface IntakePorts {
+  readonly backlog: Pick<StateBacklog, 'hasRoomFor' | 'isOverrun'>
+  readonly logBacklog: Pick<LogBacklog, 'isFull'>
+}
 
 export class MessageIntake {
   readonly #raw: RawNode
-  readonly #backlog: IntakeBacklog
+  readonly #backlog: IntakePorts['backlog']
+  readonly #logBacklog: IntakePorts['logBacklog']
   readonly #isLogStalled: () => boolean
-  readonly #heldAppends: HeldAppends
 
-  constructor(raw: RawNode, backlog: IntakeBacklog, isLogStalled: () => boolean) {
+  constructor(raw: RawNode, { backlog, logBacklog }: IntakePorts, isLogStalled: () => boolean) {
     this.#raw = raw
     this.#backlog = backlog
+    this.#logBacklog = logBacklog
     this.#isLogStalled = isLogStalled
-    this.#heldAppends = new HeldAppends(backlog.limit)
-  }
-
-  get isHolding(): boolean {
-    return !this.#heldAppends.isEmpty
   }
 
   step(message: Message): void {
-    if (message.type === 'MsgApp' && this.#mustHold(message)) {
-      this.#heldAppends.add(message)
-    } else if (message.type === 'MsgProp' && this.#mustRefuse(message)) {
-      this.#raw.refuseProposals(message)
-    } else {
-      this.#raw.step(message)
-    }
+    if (message.type === 'MsgApp' && this.#mustDrop(message)) return
+    if (message.type === 'MsgProp' && this.#mustRefuse(message)) this.#raw.refuseProposals(message)
+    else this.#raw.step(message)
   }
 
-  /** Lets Raft take and apply as much as there is room for. */
+  /** Lets Raft apply entries only while there is room for their records. */
   advance(isLeader: boolean): void {
-    const backlog = this.#backlog
-    this.#raw.delayApply(backlog.isOverrun(isLeader))
-    if (!this.isHolding || this.#isBlocked) return
-    this.#heldAppends.dropBefore(this.#raw.term)
-    // Each message restarts the election timer, which would hide the loss of the leader.
-    if (this.#raw.leader === NO_MEMBER || this.#raw.isLeaderSilent) return
-    for (const message of this.#heldAppends.take(backlog.room)) this.#raw.step(message)
+    this.#raw.delayApply(this.#backlog.isOverrun(isLeader))
   }
 
-  /** Uncommitted entries alone never block, because their commit may need further entries. */
-  get #isBlocked(): boolean {
+  /**
+   * The leader sends dropped entries again, as after any loss. A stalled log takes only messages
+   * that continue it, or its responses to the leader's probes would pile up. A message of an
+   * earlier term passes, because it adds nothing and needs a response.
+   */
+  #mustDrop({ term, index, logTerm, entries }: MsgApp): boolean {
     const raw = this.#raw
-    const isApplyBehind = raw.unappliedBytes > 2 * this.#backlog.limit && raw.hasEntriesToApply
-    return isApplyBehind || this.#isLogStalled()
-  }
-
-  /** A message of an earlier term passes, because it adds nothing and needs a response. */
-  #mustHold({ term }: MsgApp): boolean {
-    const isWaiting = this.isHolding || this.#backlog.isPressed || this.#isBlocked
-    return isWaiting && term >= this.#raw.term
+    if (term < raw.term) return false
+    if (this.#logBacklog.isFull) return true
+    if (!this.#isLogStalled()) return false
+    return entries.length === 0 || index !== raw.lastIndex || logTerm !== raw.lastTerm
   }
 
   /** A membership change needs no room, so that an operator can replace the member. */

@@ -4,7 +4,7 @@
  *   proposals, reads, messages, ticks          (gathered during the turn)
  *        └─► run(): take a Ready ─► send messages
  *                              ├► write the append part, synced
- *                              ├► read old entries for followers
+ *                              ├► read entries that have left memory
  *                              └► apply committed entries ─► answer reads
  *
  * At most one write is in flight; entries that arrive during it form the next block. Raft holds
@@ -36,7 +36,7 @@ import { BlockWriter, type BlockWriterPorts } from './block-writer.ts'
 import { CommitDelay } from './commit-delay.ts'
 import { CommitTimer } from './commit-timer.ts'
 import { LogFetcher } from './log-fetcher.ts'
-import { MessageIntake, type IntakeBacklog } from './message-intake.ts'
+import { MessageIntake, type IntakePorts } from './message-intake.ts'
 import type { Stages } from '../stages.ts'
 import type { WriteTimes } from './write-stages.ts'
 
@@ -68,9 +68,8 @@ export interface RaftNodeEvents {
   applyBytes?(unappliedBytes: number, nowMs: number): number
 }
 
-export interface RaftNodePorts extends BlockWriterPorts {
+export interface RaftNodePorts extends BlockWriterPorts, IntakePorts {
   readonly logger: Logger
-  readonly backlog: IntakeBacklog
   /** The time between two ticks. */
   readonly heartbeatIntervalMs: number
 }
@@ -98,7 +97,7 @@ export class RaftNode {
     this.#raw = raw
     this.#log = log
     this.#ports = ports
-    this.#intake = new MessageIntake(raw, ports.backlog, () => this.isStalled)
+    this.#intake = new MessageIntake(raw, ports, () => this.isStalled)
     this.#writer = new BlockWriter(raw, log, ports, {
       // Run now, so that entries committed by this write are applied and answered in this turn.
       onWritten: () => this.#run(),
@@ -172,7 +171,12 @@ export class RaftNode {
   /** Whether entries or a snapshot have arrived, and wait for one of the disks. */
   get awaitsDisk(): boolean {
     const { queuedEntries, pendingSnapshot } = this.#raw
-    return queuedEntries > 0 || pendingSnapshot !== undefined || this.#intake.isHolding
+    return queuedEntries > 0 || pendingSnapshot !== undefined || this.#ports.logBacklog.isFull
+  }
+
+  /** Whether committed entries wait for the state disk, or in the log on disk. */
+  get isApplyBehind(): boolean {
+    return this.#raw.isApplyBehind
   }
 
   /** The disk has not completed a write for an election timeout. */
@@ -276,7 +280,7 @@ export class RaftNode {
     this.#raw.compactLog(index)
   }
 
-  /** For how long a follower has been waiting for entries from this member's disk. */
+  /** For how long a read of entries has been waiting for this member's disk. */
   get logReadWaitMs(): number {
     return this.#fetcher.diskWaitMs
   }

@@ -1,9 +1,9 @@
 /**
  * Bounds the applied writes that wait for the state disk, and notices a disk that cannot keep up.
  *
- *     unwritten    0 ──── ¼ ──── ½ ──────── limit ──────────────── twice the limit
- *                  at ease       │ entries in the log count too    │
- *                                           │ only small writes    │ a follower stops applying
+ *     unwritten    0 ──── ¼ ──── ½ ──────────────────────────── limit
+ *                  at ease       │ entries in memory count too  │ only small writes
+ *                                                               │ a follower stops applying
  *
  * A burst fills the backlog of any disk, so being full is no fault. A disk is behind only if it
  * then needs several election timeouts for that backlog.
@@ -24,7 +24,7 @@ const TIGHT_HEAP = { used: 2 / 3, backlog: 1 / 64 }
 
 export interface StateBacklogPorts {
   readonly state: Pick<StateStore, 'pendingBytes' | 'flush'>
-  /** The payload of the entries in the log that are not applied yet. */
+  /** The payload of the entries in memory that are not applied yet. */
   readonly unappliedBytes: () => number
   /** Whether writes must wait, because they add keys too fast for the memory that is left. */
   readonly isPaused?: (() => boolean) | undefined
@@ -55,30 +55,23 @@ export class StateBacklog {
     this.#behindAfterMs = BEHIND_AFTER * options.electionTimeoutMs
   }
 
-  get limit(): number {
-    return this.#limit
-  }
-
   get isBelowLowWater(): boolean {
     return this.#ports.state.pendingBytes <= this.#limit / 4
   }
 
-  get isPressed(): boolean {
-    return this.#ports.state.pendingBytes > this.#limit / 2
-  }
-
   /**
-   * The bytes of entries that the log may take now. Unapplied entries count only under pressure,
+   * The bytes of writes that may be proposed now. Unapplied entries count only under pressure,
    * because their commit may need further entries.
    */
-  get room(): number {
+  get #room(): number {
     const { state, unappliedBytes } = this.#ports
-    return this.#limit - state.pendingBytes - (this.isPressed ? unappliedBytes() : 0)
+    const isPressed = state.pendingBytes > this.#limit / 2
+    return this.#limit - state.pendingBytes - (isPressed ? unappliedBytes() : 0)
   }
 
   hasRoomFor(bytes: number): boolean {
     if (this.#ports.isPaused?.() === true) return false
-    return this.room + reserveFor(bytes, 'unwritten', this.#limit) > 0
+    return this.#room + reserveFor(bytes, 'unwritten', this.#limit) > 0
   }
 
   /**
@@ -86,8 +79,8 @@ export class StateBacklog {
    * because it confirms no lease renewal while a committed entry waits.
    */
   isOverrun(isLeader: boolean): boolean {
-    const acceptedBytes = isLeader ? this.#uncommittedBytesMax : 0
-    return this.#ports.state.pendingBytes > 2 * this.#limit + acceptedBytes || this.#crowdsHeap
+    const acceptedBytes = isLeader ? this.#limit + this.#uncommittedBytesMax : 0
+    return this.#ports.state.pendingBytes > this.#limit + acceptedBytes || this.#crowdsHeap
   }
 
   /**
@@ -107,8 +100,8 @@ export class StateBacklog {
   /** `afterMs` is the planned time since the previous tick. */
   tick(afterMs: number): void {
     if (this.#flushMs !== undefined) this.#flushMs += afterMs
-    // A queue that is paced by `room` stays just short of full.
-    else if (this.room < this.#limit / 4) inBackground('the state flush', this.#timeFlush())
+    // A queue that is paced by `#room` stays just short of full.
+    else if (this.#room < this.#limit / 4) inBackground('the state flush', this.#timeFlush())
     if (this.isBelowLowWater) this.#setBehind(false)
     else if ((this.#flushMs ?? 0) >= this.#behindAfterMs) this.#setBehind(true)
   }

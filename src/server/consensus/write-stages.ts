@@ -18,12 +18,16 @@ export interface WriteTimes {
   readonly appliedMs: number
 }
 
+/** A member that is far behind keeps only the newest writes. */
+const WRITES_MAX = 1000
+
 /** The writes of the Raft log whose entries are still to be applied, oldest first. */
 export class BlockWrites {
   readonly #writes: BlockWrite[] = []
 
   onWritten(lastIndex: number, startMs: number, endMs: number): void {
     this.#writes.push({ lastIndex, startMs, endMs })
+    if (this.#writes.length > WRITES_MAX) this.#writes.shift()
   }
 
   onApplied(index: number): void {

@@ -12,7 +12,7 @@
 
 import { assert } from '../../base/assert.ts'
 import { EMPTY_HARD_STATE } from '../../raft/types.ts'
-import type { Entry, HardState } from '../../raft/types.ts'
+import type { HardState } from '../../raft/types.ts'
 import type { DecodedBlock, LogAnchor, StoredBlock } from './log-block.ts'
 
 /**
@@ -153,32 +153,5 @@ export class LogReplay {
       this.#blocks = this.#blocks.slice(this.#head)
       this.#head = 0
     }
-  }
-}
-
-/** Collects the entries that are still live after all blocks. */
-export class EntryReplay {
-  #entries: Entry[]
-
-  constructor() {
-    this.#entries = []
-  }
-
-  add(block: StoredBlock): void {
-    if (block.reset) this.#entries = []
-    const first = block.entries[0]
-    if (first === undefined) return
-    const base = this.#entries[0]?.index ?? first.index
-    if (first.index <= base) this.#entries = []
-    else if (first.index - base < this.#entries.length) this.#entries.length = first.index - base
-    else if (first.index - base > this.#entries.length) this.#entries = []
-    for (const entry of block.entries) this.#entries.push(entry)
-  }
-
-  /** The entries above `compacted`. */
-  live(compacted: number): readonly Entry[] {
-    const first = this.#entries[0]
-    if (first === undefined || first.index > compacted) return this.#entries
-    return this.#entries.slice(compacted + 1 - first.index)
   }
 }

@@ -27,7 +27,8 @@ import type { OverwritableFile } from '../leveldb/level-appender.ts'
 import type { LevelDatabase, OpenedLevel } from '../leveldb/level.ts'
 import { BlockEncoder, decodeAnchor, decodeBlock, encodeAnchor, FIRST_ANCHOR } from './log-block.ts'
 import type { LogAnchor, StoredBlock } from './log-block.ts'
-import { EntryReplay, LogReplay } from './log-replay.ts'
+import { EntryReplay } from './entry-replay.ts'
+import { LogReplay } from './log-replay.ts'
 import { blockKey, type StoredBlockEntry } from './log-segment.ts'
 import { LogSegments, removeLeftovers, type LogFailure } from './log-segments.ts'
 import type { LogBlock, RaftLogStore, RecoveredLog, StorageOptions } from '../ports.ts'
@@ -76,7 +77,7 @@ export async function openRaftLogStore(
     return failure
   }
   try {
-    const read = await readLog(directory, db, segments)
+    const read = await readLog(directory, db, segments, new EntryReplay(options.loadedLogBytes))
     if (!read.ok) return await refuse(read)
     const { replay, recovered } = read
     const markerPath = join(directory, MARKER_NAME)
@@ -112,11 +113,11 @@ async function readLog(
   directory: string,
   db: LevelDatabase,
   segments: LogSegments,
+  entries: EntryReplay,
 ): Promise<ReadLog> {
   const anchor = await readAnchor(db)
   if (anchor === undefined) return corrupt(directory, 'its anchor record is damaged')
   const replay = new LogReplay(anchor)
-  const entries = new EntryReplay()
   let bytes = 0
   for await (const opened of segments.open()) {
     if (!opened.ok) return opened
@@ -137,7 +138,7 @@ async function readLog(
     return corrupt(directory, `all group commits after index ${anchor.compacted} are missing`)
   }
   const { hardState, compacted } = replay
-  const recovered = { hardState, entries: entries.live(compacted), compacted, bytes }
+  const recovered = { hardState, ...entries.live(compacted), compacted, bytes }
   return { ok: true, replay, recovered }
 }
 

@@ -55,6 +55,7 @@ function portsOf(raftNode: RaftNode, reasons = new Set<ReasonToLeave>()): Leader
       'its disk stalls': () => reasons.has('its disk stalls'),
       'its state is corrupt': () => reasons.has('its state is corrupt'),
       'its disk cannot keep up': () => reasons.has('its disk cannot keep up'),
+      'its state is far behind': () => reasons.has('its state is far behind'),
       'its entries are lost': () => reasons.has('its entries are lost'),
     },
     appliedTerm: () => 0,

@@ -16,7 +16,6 @@ interface NodeSettings {
   readonly disk?: Disks
   readonly applied?: number
   readonly maxBytes?: number
-  readonly backlogBytes?: number
   readonly voters?: readonly string[]
 }
 
@@ -43,7 +42,7 @@ export class NodeHarness implements RaftNodeEvents {
     disk: Disks,
     { log, recoveredLog }: Stores,
     writes: (() => void)[],
-    { applied = 0, maxBytes = 1_000_000, backlogBytes = Infinity, voters = [VOTER] }: NodeSettings,
+    { applied = 0, maxBytes = 1_000_000, voters = [VOTER] }: NodeSettings,
   ) {
     this.disk = disk
     this.#writes = writes
@@ -82,13 +81,8 @@ export class NodeHarness implements RaftNodeEvents {
     this.node = new RaftNode(this.raw, log, {
       clock: this.clock,
       logger: this.logger,
-      backlog: {
-        limit: backlogBytes,
-        room: backlogBytes,
-        isPressed: false,
-        hasRoomFor: () => true,
-        isOverrun: () => false,
-      },
+      backlog: { hasRoomFor: () => true, isOverrun: () => false },
+      logBacklog: { isFull: false },
       onSynced,
       callCount: () => this.callCount,
       heartbeatIntervalMs: 100,

@@ -14,6 +14,7 @@ import type { Transport, TransportEvents } from '../../../src/peer/ports.ts'
 import type { MemberId, Message } from '../../../src/raft/types.ts'
 import type { FoundingMember, Origin } from '../../../src/server/bootstrap/origin.ts'
 import type { ClusterMember } from '../../../src/server/apply/membership.ts'
+import type { DiskSpace } from '../../../src/storage/free-space.ts'
 import { ManualClock, recordingLogger, turns } from './doubles.ts'
 import type { RecordingLogger } from './doubles.ts'
 import { CLUSTER_ID } from './member.ts'
@@ -143,6 +144,8 @@ export class TestMember {
   onMessage: (message: Message) => Message | undefined = (message) => message
   /** Delays or fails the reads of old entries. */
   beforeLogRead = (): Promise<void> => Promise.resolve()
+  /** The space on the log's disk. Undefined for a log in memory. */
+  diskSpace: DiskSpace | undefined
   isStarted = false
   #current: TestServer | undefined
   readonly #seed: number
@@ -187,6 +190,7 @@ export class TestMember {
     )
     const read = storage.log.read.bind(storage.log)
     storage.log.read = (first, last) => this.beforeLogRead().then(() => read(first, last))
+    storage.log.diskSpace = async () => this.diskSpace
     const server = await bootServer(
       storage,
       {

@@ -38,14 +38,6 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     profile: 'overload',
   },
   {
-    name: 'follower-takes-all',
-    bug: 'a follower accepts entries that its state disk has no room for',
-    file: 'server/consensus/message-intake.ts',
-    was: 'this.#heldAppends.take(backlog.room)',
-    is: 'this.#heldAppends.take(Infinity)',
-    profile: 'overload',
-  },
-  {
     name: 'leader-takes-all',
     bug: 'a leader accepts forwarded proposals that its state disk has no room for',
     file: 'server/consensus/message-intake.ts',
@@ -57,7 +49,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     name: 'applies-without-bound',
     bug: 'a follower applies entries however much its state disk has left to write',
     file: 'server/consensus/message-intake.ts',
-    was: 'this.#raw.delayApply(backlog.isOverrun(isLeader))',
+    was: 'this.#raw.delayApply(this.#backlog.isOverrun(isLeader))',
     is: '',
     profile: 'tight-limits',
   },

@@ -188,7 +188,7 @@ describe('the invariants report a violation when', () => {
       compact: async () => undefined,
       reset: async () => undefined,
     } as unknown as RaftLogStore
-    const empty = { hardState: EMPTY_HARD_STATE, entries: [], compacted: 0, bytes: 0 }
+    const empty = { hardState: EMPTY_HARD_STATE, entries: [], evicted: 0, compacted: 0, bytes: 0 }
     const { promises } = bench.invariants
     promises.onStart('a', 'a#1', store, empty)
     await store.append({ entries: [entry(1, 1)], hardState: { term: 1, vote: 'b', commit: 0 } })

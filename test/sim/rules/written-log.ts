@@ -22,7 +22,8 @@ export class WrittenLogs {
   /** Called when a process starts. Returns what its log lacks, and tracks its further writes. */
   onStart(id: MemberId, store: RaftLogStore, recovered: RecoveredLog): string | undefined {
     const before = this.#logs.get(id)
-    const { hardState, entries, compacted } = recovered
+    const { hardState, compacted } = recovered
+    const entries = withoutGaps(recovered.entries)
     const log = {
       hardState,
       entries: [...entries],
@@ -32,8 +33,16 @@ export class WrittenLogs {
     }
     this.#logs.set(id, log)
     follow(store, log)
-    return before === undefined ? undefined : missingFrom(recovered, before)
+    return before === undefined ? undefined : missingFrom({ ...recovered, entries }, before)
   }
+}
+
+/** Gives each entry that the start has left on disk the term of its predecessor. */
+function withoutGaps(entries: readonly Entry[]): Entry[] {
+  return entries.flatMap((entry, at) => {
+    const length = (entries[at + 1]?.index ?? entry.index + 1) - entry.index
+    return Array.from({ length }, (_, n) => ({ ...entry, index: entry.index + n }))
+  })
 }
 
 /** Records each completed write in `log`. */

@@ -1,6 +1,7 @@
 /** Reads of the Raft log take time. Until the faults end, some are very slow, and some fail. */
 
 import type { Files } from '../../../src/storage/files.ts'
+import { UNLIMITED_SPACE } from '../../../src/storage/free-space.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import type { Plan } from '../plan.ts'
 import type { Census } from '../report/census.ts'
@@ -24,6 +25,8 @@ export function withLogReads(
   const draws = new SeededRandom(plan.seed, `log reads ${owner.name}`)
   return {
     ...files,
+    // A log without spare space soon reaches its bound for unapplied entries.
+    ...(plan.seed % 4 < 2 && { diskSpace: async () => UNLIMITED_SPACE }),
     async readValues(directory, range) {
       const mayFault = world.nowMs < plan.durationMs
       const ms = draws.exponential(mayFault && draws.chance(SLOW_SHARE) ? SLOW_MS : 1)

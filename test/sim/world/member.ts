@@ -473,13 +473,13 @@ export class SimMember {
     if (this.#isDamaged) report('damage-served', `${this.name} serves from a damaged disk`)
   }
 
-  /** A follower applies nothing while its unwritten bytes exceed twice their limit. */
+  /** A follower applies nothing while its unwritten bytes exceed their limit. */
   #watchBacklog(raw: RawNode, limit: number): void {
     const { ready } = raw
     raw.ready = (mayDelayCommit) => {
       const taken = ready.call(raw, mayDelayCommit)
       const isApplying = taken.committedEntries.length > 0 && raw.role !== 'leader'
-      if (isApplying && this.unwrittenBytes > 2 * limit) {
+      if (isApplying && this.unwrittenBytes > limit) {
         const sentence = `${this.name} applies entries with ${this.unwrittenBytes} unwritten bytes`
         this.#env.report('unwritten-unbounded', sentence)
       }
@@ -499,7 +499,9 @@ export class SimMember {
     )
     const files = withLogReads(slow?.wrap(own) ?? own, this.#env, owner)
     const onFatal = (error: Error): void => this.#onFatal(owner, error)
-    const opened = await openStores({ log: LOG, state: STATE }, { onFatal, logger, files })
+    const loadedLogBytes = this.#env.plan.limits.logCacheBytes ?? Infinity
+    const options = { onFatal, logger, files, loadedLogBytes }
+    const opened = await openStores({ log: LOG, state: STATE }, options)
     if (opened.ok) return this.#withRestored(opened.storage)
     this.#notOpened(opened)
     return undefined

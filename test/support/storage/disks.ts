@@ -34,6 +34,8 @@ type WriteChange = Extract<FileChange, { type: 'write' }>
 export class Disks {
   /** Set this to make the staging of snapshots fail, as on a full disk. */
   stagingFailure: string | undefined
+  /** See StorageOptions. */
+  loadedLogBytes = Infinity
   readonly #files = new MemoryFiles()
   /** By database: the writes since it was last synced, and the writes that undo them. */
   readonly #unsynced = new Map<string, { write: Write; undo: Write }[]>()
@@ -78,7 +80,7 @@ export class Disks {
       const schedule = isAppend ? log : isStateStep(change) ? state : other
       schedule(() => finish(tree === this.#files.tree ? this.#beforeChange(change) : undefined))
     })
-    const stores = await mustOpen(this.#wrap(files))
+    const stores = await mustOpen(this.#wrap(files), this.loadedLogBytes)
     this.#state = stores.state
     return stores
   }
@@ -154,11 +156,11 @@ function isStateStep(change: FileChange): boolean {
   return change.path === STATE ? change.type !== 'write' : change.path.startsWith(STATE)
 }
 
-async function mustOpen(files: Files): Promise<Stores> {
+async function mustOpen(files: Files, loadedLogBytes = Infinity): Promise<Stores> {
   const onFatal = (error: Error): never => {
     throw error
   }
-  const options = { onFatal, logger: recordingLogger(), files }
+  const options = { onFatal, logger: recordingLogger(), files, loadedLogBytes }
   const opened = await openStores({ log: LOG, state: STATE }, options)
   if (!opened.ok) throw new Error(opened.message)
   return opened.storage
