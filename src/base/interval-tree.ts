@@ -61,6 +61,19 @@ export class IntervalTree<T> {
     collectFrom(this.#root, key, found)
   }
 
+  /** Returns all values, in the order of their intervals. */
+  values(): T[] {
+    const found: T[] = []
+    const visit = (node: Node<T> | undefined): void => {
+      if (node === undefined) return
+      visit(node.left)
+      for (const value of node.values) found.push(value)
+      visit(node.right)
+    }
+    visit(this.#root)
+    return found
+  }
+
   #insert(node: Node<T> | undefined, start: Key, end: Key | undefined, value: T): Node<T> {
     if (node === undefined) {
       this.#size++

@@ -79,6 +79,18 @@ function startsBeforeEnd(a: KeyRange, b: KeyRange): boolean {
   return end === undefined || rangeStart(a) < end
 }
 
+/** The keys from `first` to `last`, both included. */
+export function rangeThrough(first: Key, last: Key): KeyRange {
+  return { type: 'half-open', start: first, end: `${last}\0` as Key }
+}
+
+/** The keys that are in both ranges, as [start, end). An undefined end is unbounded. */
+export function commonKeys(a: KeyRange, b: KeyRange): [start: Key, end: Key | undefined] {
+  const [startA, startB, endA, endB] = [rangeStart(a), rangeStart(b), rangeEnd(a), rangeEnd(b)]
+  const end = endA === undefined || (endB !== undefined && endB < endA) ? endB : endA
+  return [startA > startB ? startA : startB, end]
+}
+
 /** All keys that start with `prefix`. The empty prefix matches every key. */
 export function prefixRange(prefix: Key): KeyRange {
   return keyRange(prefix || ZERO_KEY, endOfPrefix(prefix) ?? ZERO_KEY)

@@ -159,8 +159,8 @@ class ResponseWithHeaders implements HttpResponse {
     this.#response.start(status, { ...headers, ...this.#added })
   }
 
-  write(bytes: Uint8Array): boolean {
-    return this.#response.write(bytes)
+  write(bytes: Uint8Array, leftBytes?: number): boolean {
+    return this.#response.write(bytes, leftBytes)
   }
 
   onDrain(listener: () => void): void {

@@ -45,6 +45,8 @@ export class GatewayContext implements CallContext {
   /** Set for a unary read. */
   reserve?: (bytes: number, expectedBytes: number) => void
   hasReserved = false
+  /** Set for a stream. */
+  sliceSize: CallContext['sliceSize']
 
   constructor({ method }: Pick<Route, 'method'>, request: HttpRequest, options: CallReporting) {
     this.#request = request

@@ -31,7 +31,7 @@ import { GatewayContext } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
 import { COUNTED_RESPONSE_BYTES, ResponsePool } from '../rpc/pools/response-pool.ts'
 import { LocalCall } from './local-call.ts'
-import { SharedMessage } from '../rpc/message-parts.ts'
+import { MessageParts } from '../rpc/message-parts.ts'
 import { BUSY } from '../rpc/memory-errors.ts'
 import { reportBug } from '../rpc/client-boundary.ts'
 import { pathOf } from './request-target.ts'
@@ -130,7 +130,7 @@ export class LocalKeys {
         }
         const responses: ResponseStream<unknown> = {
           send: (answer) => {
-            if (answer instanceof SharedMessage || isChange(method.codec.encode(answer))) end()
+            if (answer instanceof MessageParts || isChange(method.codec.encode(answer))) end()
             return true
           },
           onDrain: () => undefined,

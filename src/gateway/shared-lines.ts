@@ -1,11 +1,13 @@
 /** Converts a large message to a line of JSON once for all the streams that send it. */
 
-import type { SharedMessage } from '../rpc/message-parts.ts'
+import type { MessageSlice, SharedMessage } from '../rpc/message-parts.ts'
 
 /**
  * The texts made from each body's buffer. A garbage collection drops those that no socket needs.
  */
 const TEXTS = new WeakMap<ArrayBufferLike, Map<string, WeakRef<ArrayBufferLike>>>()
+
+const LIST_END = ']}'
 
 /**
  * Equal messages share their line. Those that differ only in their head, as with another watch ID,
@@ -27,6 +29,43 @@ export function sharedLine(
     onCopied(line.length)
     return line
   })
+}
+
+/** A part of a line, and the size of its later parts. */
+export interface LinePart {
+  readonly bytes: Buffer
+  readonly leftBytes: number
+}
+
+/**
+ * Converts the slices of long messages. Streams that use the same object share its measurements.
+ */
+export class SlicedLines {
+  readonly #toJson: (bytes: Uint8Array) => string
+
+  constructor(toJson: (bytes: Uint8Array) => string) {
+    this.#toJson = toJson
+  }
+
+  /** Counts the slice's elements, and the comma or bracket before them. */
+  readonly sizeOf = (body: Uint8Array): number => {
+    const text = this.#textOf(body)
+    return text.length - text.indexOf('[') - LIST_END.length
+  }
+
+  partOf({ head, body, leftBytes }: MessageSlice, lineEnd: string): LinePart {
+    const text = this.#textOf(body)
+    const list = text.subarray(head ? 1 : text.indexOf('[') + 1, -LIST_END.length)
+    const start = head ? `{"result":${this.#toJson(head).slice(0, -1)},` : ','
+    const end = `${LIST_END}}${lineEnd}`
+    const bytes = Buffer.concat([Buffer.from(start), list, Buffer.from(leftBytes > 0 ? '' : end)])
+    return { bytes, leftBytes: leftBytes > 0 ? leftBytes + end.length : 0 }
+  }
+
+  /** A body alone is an object with one list: `{"events":[…]}`. */
+  #textOf(body: Uint8Array): Buffer {
+    return cachedText(body, 'list', () => new TextEncoder().encode(this.#toJson(body)))
+  }
 }
 
 /** `make` must return a view of a whole buffer. */

@@ -8,6 +8,7 @@
  */
 
 import { BidiRequests, type BidiHost } from '../rpc/bidi-requests.ts'
+import type { JsonMessage } from '../codec/json-types.ts'
 import { jsonOf } from '../codec/json-writer.ts'
 import { CodecError } from '../codec/wire.ts'
 import type { Method, ResponseStream } from '../rpc/engine.ts'
@@ -18,7 +19,7 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from '../rpc/http-exchange.ts'
-import { SharedMessage, wholeOf, type EncodedMessage } from '../rpc/message-parts.ts'
+import { MessageSlice, SharedMessage, wholeOf, type EncodedMessage } from '../rpc/message-parts.ts'
 import { SMALL_REQUEST_BYTES, type Upload, type Uploader } from '../rpc/pools/upload-pool.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import {
@@ -31,7 +32,7 @@ import {
 import { errorReply, streamError } from './gateway-errors.ts'
 import { JsonObjects } from './json-objects.ts'
 import type { BodyLimits } from './request-body.ts'
-import { sharedLine } from './shared-lines.ts'
+import { sharedLine, SlicedLines } from './shared-lines.ts'
 import { guardMethods } from '../rpc/client-boundary.ts'
 import type { ConnectionAccount } from '../memory/connection-account.ts'
 
@@ -39,6 +40,7 @@ import type { ConnectionAccount } from '../memory/connection-account.ts'
 const WAITING_BYTES_MAX = 64 * 1024
 const HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' }
 const WATCH = '/etcdserverpb.Watch/Watch'
+const SLICED_LINES = new Map<JsonMessage, SlicedLines>()
 
 export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
   readonly #route: Route
@@ -60,6 +62,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
   /** Whether at least one request has arrived. */
   #hasRequest = false
   #hasStarted = false
+  #isInLine = false
 
   /** The limits apply to each request in the stream. */
   constructor(
@@ -77,6 +80,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
     this.#isWebSocket = request.isWebSocket === true
     this.#options = options
     this.#context = new GatewayContext(route, request, options)
+    this.#context.sliceSize = slicedLinesOf(route).sizeOf
     this.#objects = new JsonObjects(limits.maxBytes, (text) => this.#onObject(text))
   }
 
@@ -112,7 +116,10 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
     try {
       const message = state.draftInParts(response)
       state.onSent(message)
-      const hasRoom = this.#write(this.#lineOf(message))
+      const hasRoom =
+        message instanceof MessageSlice
+          ? this.#writeSlice(message)
+          : this.#write(this.#lineOf(message))
       if (hasRoom) this.#charge(-this.#unreadBytes)
       return hasRoom
     } catch (thrown) {
@@ -245,6 +252,16 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
     return this.#response.write(this.#isWebSocket ? line.subarray(0, -1) : line)
   }
 
+  #writeSlice(slice: MessageSlice): boolean {
+    const { bytes, leftBytes } = slicedLinesOf(this.#route).partOf(
+      slice,
+      this.#isWebSocket ? '' : '\n',
+    )
+    this.#isInLine = leftBytes > 0
+    this.#charge(bytes.length)
+    return this.#response.write(bytes, leftBytes)
+  }
+
   #charge(bytes: number): void {
     this.#unreadBytes += bytes
     this.#context.account.adjust('transfer', bytes)
@@ -268,7 +285,9 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
       sendReply(this.#response, errorReply(error))
       return
     }
-    this.#write(Buffer.from(`${streamError(error)}\n`))
+    // An error cannot follow half a line.
+    if (this.#isInLine) this.#response.cut()
+    else this.#write(Buffer.from(`${streamError(error)}\n`))
     this.#endResponse()
   }
 
@@ -283,6 +302,12 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
 
 // Services, the applier and the pools call these, outside the connection's own callbacks.
 guardMethods(StreamCall, ['end', 'fail', 'onUploadResumed'])
+
+function slicedLinesOf({ types: { response } }: Route): SlicedLines {
+  const lines = SLICED_LINES.get(response) ?? new SlicedLines((bytes) => jsonOf(response, bytes))
+  SLICED_LINES.set(response, lines)
+  return lines
+}
 
 /** etcd leaves such a client waiting forever. */
 function emptyWatch(): StatusError {

@@ -23,12 +23,13 @@
 
 import { assert } from '../base/assert.ts'
 import type { HistoricChange } from './history.ts'
+import { PartialRevision } from './partial-revision.ts'
 import type { RecentRevisions, RevisionEvents } from './recent-revisions.ts'
 import { FIRST_ROUND_RECORDS, prefetchRound } from './record-reader.ts'
 import type { Revision } from './revision.ts'
 import type { Pin, Store } from './store.ts'
-import { deliverRevision } from './watch-delivery.ts'
-import { WatchEvent } from './watch-event.ts'
+import type { WatchDelivery } from './watch-delivery.ts'
+import type { WatchEvent } from './watch-event.ts'
 import type { Watcher } from './watcher.ts'
 import { WatcherGroup } from './watcher-group.ts'
 
@@ -39,6 +40,7 @@ export class CatchUpRound {
   /** Called when a watcher joins again. */
   onJoin: () => void = () => undefined
   readonly #store: Store
+  readonly #delivery: WatchDelivery
   readonly #recent: RecentRevisions
   readonly #members: Set<Watcher>
   readonly #group: WatcherGroup
@@ -54,7 +56,7 @@ export class CatchUpRound {
   /** The size to which batches grow. It should exceed what a turn applies. */
   readonly #batchBytes: number
   /** The revision that the next batch may continue. */
-  #partial: { readonly revision: number; readonly events: WatchEvent[] } | undefined
+  #partial: PartialRevision | undefined
   #historyIsRead: boolean
   #pin: Pin | undefined
   #isEnded: boolean
@@ -66,12 +68,14 @@ export class CatchUpRound {
   /** Each watcher's next revision must be in [first, last]. */
   constructor(
     store: Store,
+    delivery: WatchDelivery,
     recent: RecentRevisions,
     batchBytes: number,
     watchers: readonly Watcher[],
     { first, last }: { readonly first: number; readonly last: number },
   ) {
     this.#store = store
+    this.#delivery = delivery
     this.#recent = recent
     this.#batchBytes = batchBytes
     this.#members = new Set(watchers)
@@ -117,11 +121,12 @@ export class CatchUpRound {
   /** Adds a batch. Its last revision may be incomplete until the next batch or `endHistory`. */
   push(batch: readonly HistoricChange[]): void {
     this.#batch.clear()
-    for (const { revision, change } of batch) {
+    for (const historic of batch) {
+      const { revision } = historic
       if (this.#partial !== undefined && this.#partial.revision !== revision.main)
         this.#endPartial()
-      this.#partial ??= { revision: revision.main, events: [] }
-      this.#partial.events.push(new WatchEvent(revision.main, change, true))
+      this.#partial ??= new PartialRevision(revision.main, this.#delivery.listedBytes)
+      this.#partial.add(historic)
     }
   }
 
@@ -166,7 +171,7 @@ export class CatchUpRound {
       if (this.isCold) return true
       const next = this.#next()
       if (next === undefined) return false
-      work += deliverRevision(this.#group, next, this.#store, (watcher) =>
+      work += this.#delivery.deliver(this.#group, next, (watcher) =>
         this.#refused(watcher, next.revision),
       )
       this.#position = next.revision
@@ -240,8 +245,9 @@ export class CatchUpRound {
     const expected = (this.#read.at(-1)?.revision ?? this.#position) + 1
     if (revision < expected)
       assert(false, 'history arrives in revision order', { revision, expected })
-    this.#read.push(this.#partial)
-    this.#batch.set(revision, this.#partial)
+    const whole = this.#partial.finish()
+    this.#read.push(whole)
+    this.#batch.set(revision, whole)
     this.#partial = undefined
   }
 }

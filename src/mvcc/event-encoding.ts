@@ -13,24 +13,45 @@ const DELETE = 1
 const KV_TAG = 0x12
 const PREVIOUS_KV_TAG = 0x1a
 
-export function encodeEvent(
-  type: 'put' | 'delete',
-  kv: EncodedKeyValue,
-  previous: EncodedKeyValue | undefined,
-): Uint8Array {
-  const isDelete = type === 'delete'
-  const size =
-    (isDelete ? 2 : 0) + fieldSize(kv) + (previous === undefined ? 0 : fieldSize(previous))
-  const bytes = Buffer.allocUnsafeSlow(1 + lengthSize(size) + size)
-  bytes[0] = EVENTS_TAG
-  let at = writeLength(bytes, 1, size)
-  if (isDelete) {
+export interface EventFields {
+  readonly type: 'put' | 'delete'
+  readonly record: EncodedKeyValue
+  readonly previous: EncodedKeyValue | undefined
+}
+
+export function eventSize(event: EventFields): number {
+  const size = contentSize(event)
+  return 1 + lengthSize(size) + size
+}
+
+export function encodeEvent(event: EventFields): Uint8Array {
+  const bytes = Buffer.allocUnsafeSlow(eventSize(event))
+  writeEvent(bytes, 0, event)
+  return bytes
+}
+
+/** `size` is the sum of the events' sizes. */
+export function encodeEvents(events: readonly EventFields[], size: number): Uint8Array {
+  const bytes = Buffer.allocUnsafeSlow(size)
+  let at = 0
+  for (const event of events) at = writeEvent(bytes, at, event)
+  return bytes
+}
+
+function writeEvent(bytes: Uint8Array, start: number, event: EventFields): number {
+  bytes[start] = EVENTS_TAG
+  let at = writeLength(bytes, start + 1, contentSize(event))
+  if (event.type === 'delete') {
     bytes[at++] = TYPE_TAG
     bytes[at++] = DELETE
   }
-  at = writeField(bytes, at, KV_TAG, kv)
-  if (previous !== undefined) writeField(bytes, at, PREVIOUS_KV_TAG, previous)
-  return bytes
+  at = writeField(bytes, at, KV_TAG, event.record)
+  return event.previous === undefined ? at : writeField(bytes, at, PREVIOUS_KV_TAG, event.previous)
+}
+
+function contentSize({ type, record, previous }: EventFields): number {
+  const previousSize = previous === undefined ? 0 : fieldSize(previous)
+  return (type === 'delete' ? 2 : 0) + fieldSize(record) + previousSize
 }
 
 function fieldSize({ length }: Uint8Array): number {

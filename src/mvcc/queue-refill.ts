@@ -6,7 +6,7 @@
 
 import type { RevisionEvents } from './recent-revisions.ts'
 import type { Store } from './store.ts'
-import { deliverRevision } from './watch-delivery.ts'
+import type { WatchDelivery } from './watch-delivery.ts'
 import type { Watcher, WatcherStream } from './watcher.ts'
 import { WatcherGroup } from './watcher-group.ts'
 
@@ -15,11 +15,17 @@ const EVENTS_MAX = 4096
 
 export class QueueRefill {
   readonly #store: Store
+  readonly #delivery: WatchDelivery
   readonly #find: (revision: number) => RevisionEvents | undefined
 
   /** `find` returns a revision if it is in memory. */
-  constructor(store: Store, find: (revision: number) => RevisionEvents | undefined) {
+  constructor(
+    store: Store,
+    delivery: WatchDelivery,
+    find: (revision: number) => RevisionEvents | undefined,
+  ) {
     this.#store = store
+    this.#delivery = delivery
     this.#find = find
   }
 
@@ -54,7 +60,7 @@ export class QueueRefill {
       const events = this.#find(next)
       if (events === undefined || events.events.length > EVENTS_MAX) break
       if (mayBeCold && this.#readsPrevious(events)) break
-      deliverRevision(group, events, this.#store, stall)
+      this.#delivery.deliver(group, events, stall)
     }
     for (const watcher of open) watcher.next = Math.max(watcher.next, next)
     return [...open]

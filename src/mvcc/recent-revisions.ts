@@ -8,29 +8,35 @@
 import { assert } from '../base/assert.ts'
 import type { Change } from './change.ts'
 import type { Commit } from './commit.ts'
+import { outlineOf, type ChangeRun } from './revision-outline.ts'
 import { WatchEvent } from './watch-event.ts'
 
-/** All changes of one main revision, in order. */
+/** All changes of one main revision, in order. A large one has an outline instead of events. */
 export interface RevisionEvents {
   readonly revision: number
   readonly events: readonly WatchEvent[]
+  readonly outline?: readonly ChangeRun[] | undefined
 }
 
 /**
  * The objects of one change. They outweigh a short record, and fill the heap that the keys need.
  */
-const CHANGE_BYTES = 200
+export const CHANGE_BYTES = 200
 
 /** A committed revision. Its events are built lazily, because most are never read. */
 export class CommittedRevision implements RevisionEvents {
   readonly revision: number
   /** The size of the records of all its changes, and the objects of all but the first. */
   readonly recordBytes: number
+  readonly outline: readonly ChangeRun[] | undefined
   readonly #changes: readonly Change[]
   #events: readonly WatchEvent[] | undefined
 
-  constructor({ revision, changes }: Commit) {
-    let recordBytes = CHANGE_BYTES * Math.max(0, changes.length - 1)
+  constructor(commit: Commit) {
+    const { revision, sweeps } = commit
+    this.outline = sweeps && outlineOf(commit)
+    const changes = sweeps === undefined ? commit.changes : []
+    let recordBytes = CHANGE_BYTES * (this.outline?.length ?? changes.length - 1)
     for (const { record } of changes) recordBytes += record.length
     this.revision = revision
     this.recordBytes = recordBytes
@@ -44,11 +50,9 @@ export class CommittedRevision implements RevisionEvents {
 
   /** Returns events that this object does not keep, so they are collected while they are young. */
   once(): RevisionEvents {
-    const { revision } = this
-    return {
-      revision,
-      events: this.#changes.map((change) => new WatchEvent(revision, change, false)),
-    }
+    const { revision, outline } = this
+    const events = this.#changes.map((change, sub) => new WatchEvent(revision, sub, change, false))
+    return { revision, events, outline }
   }
 }
 

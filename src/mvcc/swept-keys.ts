@@ -1,6 +1,12 @@
 /** The keys that a sweep deletes: a range or a list. */
 
-import { rangeContains, rangeEnd, rangeStart, rangesOverlap } from '../base/key-range.ts'
+import {
+  rangeContains,
+  rangeEnd,
+  rangeStart,
+  rangesOverlap,
+  rangeThrough,
+} from '../base/key-range.ts'
 import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import { lowerBound } from '../base/tree-nodes.ts'
@@ -8,6 +14,8 @@ import type { KeyVersion } from './key-index.ts'
 import type { TreeIndex } from './tree-index.ts'
 
 export interface SweptKeys {
+  /** Contains all of the keys. */
+  readonly range: KeyRange
   /** Whether any of the keys may be in the range. */
   overlaps(range: KeyRange): boolean
   /** Iterates in key order over their versions at `revision`, the one before the sweep. */
@@ -20,24 +28,24 @@ export interface VersionWalk {
 }
 
 export class SweptRange implements SweptKeys {
-  readonly #range: KeyRange
+  readonly range: KeyRange
   readonly #deletedRanges: readonly KeyRange[]
   readonly #deletedKeys: ReadonlySet<Key>
 
   /** Excludes the ranges and keys that the transaction had already deleted. */
   constructor(range: KeyRange, deletedRanges: readonly KeyRange[], deletedKeys: ReadonlySet<Key>) {
-    this.#range = range
-    this.#deletedRanges = deletedRanges
+    this.range = range
+    this.#deletedRanges = deletedRanges.filter((gone) => rangesOverlap(gone, range))
     this.#deletedKeys = deletedKeys
   }
 
   overlaps(range: KeyRange): boolean {
-    return rangesOverlap(this.#range, range)
+    return rangesOverlap(this.range, range)
   }
 
   versions(index: TreeIndex, revision: number): VersionWalk {
-    const end = rangeEnd(this.#range)
-    let start: Key | undefined = this.#skipDeleted(rangeStart(this.#range))
+    const end = rangeEnd(this.range)
+    let start: Key | undefined = this.#skipDeleted(rangeStart(this.range))
     const next = (max: number): KeyVersion[] => {
       while (start !== undefined) {
         const versions = index.versionsAt(start, end, revision, max)
@@ -67,10 +75,12 @@ export class SweptRange implements SweptKeys {
 }
 
 export class SweptList implements SweptKeys {
+  readonly range: KeyRange
   readonly #keys: readonly Key[]
 
-  /** `keys` must be sorted and must not change afterwards. */
+  /** `keys` must be sorted, must not be empty, and must not change afterwards. */
   constructor(keys: readonly Key[]) {
+    this.range = rangeThrough(keys[0]!, keys.at(-1)!)
     this.#keys = keys
   }
 

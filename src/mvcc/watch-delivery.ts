@@ -1,48 +1,22 @@
-/** Delivers one revision to the matching watchers of a group. Each gets all its events at once. */
+/**
+ * Delivers one revision to the matching watchers of a group. Each gets all its events at once or,
+ * if the revision is large, a reference to them (stored-events.ts).
+ */
 
-import type { RevisionEvents } from './recent-revisions.ts'
-import type { EncodedEvents, PreviousVersions, WatchEvent } from './watch-event.ts'
+import { rangesOverlap, type KeyRange } from '../base/key-range.ts'
+import type { EventQuery } from './event-walk.ts'
+import { countUpTo } from './key-index.ts'
+import { CHANGE_BYTES, type RevisionEvents } from './recent-revisions.ts'
+import { OutlineBuilder, type ChangeRun } from './revision-outline.ts'
+import type { Store } from './store.ts'
+import type { EncodedEvents, WatchEvent } from './watch-event.ts'
 import type { Watcher } from './watcher.ts'
 import type { WatcherGroup } from './watcher-group.ts'
 
-/** The memory that an event uses in addition to its bytes. */
+/** The memory that an event uses in a list, in addition to its bytes. */
 const EVENT_OVERHEAD_BYTES = 16
 
-/**
- * Returns the number of watchers offered events. Calls `onRefused` for those with a full stream.
- */
-export function deliverRevision(
-  group: WatcherGroup,
-  { revision, events }: RevisionEvents,
-  store: PreviousVersions,
-  onRefused: (watcher: Watcher) => void,
-): number {
-  const [event] = events
-  if (event === undefined) return 0
-  if (events.length > 1) return deliverSeveral(group, revision, events, store, onRefused)
-  let offered = 0
-  for (const watchers of group.matching(event.key)) {
-    for (const watcher of watchers) {
-      if (revision < watcher.next || !watcher.wants(event)) continue
-      offered++
-      const encoded = encodedFor(watcher, event, store)
-      if (!watcher.stream.offer(watcher, encoded, sizeOf(encoded), revision)) onRefused(watcher)
-    }
-  }
-  return offered
-}
-
-function deliverSeveral(
-  group: WatcherGroup,
-  revision: number,
-  events: readonly WatchEvent[],
-  store: PreviousVersions,
-  onRefused: (watcher: Watcher) => void,
-): number {
-  const lists = new EventLists()
-  for (const event of events) lists.add(group, revision, event, store)
-  return lists.offer(revision, onRefused)
-}
+type OnRefused = (watcher: Watcher) => void
 
 /** Watchers of one range that want the same events. */
 interface Audience {
@@ -50,38 +24,124 @@ interface Audience {
   readonly events: Uint8Array[]
 }
 
-/** The events of one revision, collected once for each audience, however many watchers it has. */
-export class EventLists {
-  readonly #audiences = new Map<ReadonlySet<Watcher>, readonly Audience[]>()
+type Audiences = ReadonlyMap<ReadonlySet<Watcher>, readonly Audience[]>
 
-  add(group: WatcherGroup, revision: number, event: WatchEvent, store: PreviousVersions): void {
-    for (const ofRange of group.matching(event.key)) {
-      if (!this.#audiences.has(ofRange))
-        this.#audiences.set(ofRange, audiencesOf(ofRange, revision))
-      for (const { watchers, events } of this.#audiences.get(ofRange)!) {
-        if (watchers[0].wants(event)) events.push(...encodedFor(watchers[0], event, store))
-      }
-    }
+export class WatchDelivery {
+  readonly #store: Store
+  /** A revision is large if its events take more memory than this. */
+  readonly listedBytes: number
+
+  constructor(store: Store, listedBytes: number) {
+    this.#store = store
+    this.listedBytes = listedBytes
   }
 
   /**
-   * Returns the number of watchers offered events, and skips those that have left the group. Calls
-   * `onRefused` if a stream is full.
+   * Returns the number of watchers offered events. Calls `onRefused` for those with a full stream.
    */
-  offer(revision: number, onRefused: (watcher: Watcher) => void): number {
+  deliver(group: WatcherGroup, changed: RevisionEvents, onRefused: OnRefused): number {
+    const { revision, events, outline } = changed
+    if (outline !== undefined) return this.#offerStored(group, revision, outline, onRefused)
+    if (events.length === 1) return this.#offerOne(group, revision, events[0]!, onRefused)
+    const audiences = this.#list(group, changed)
+    if (audiences !== undefined) return offerLists(audiences, revision, onRefused)
+    return this.#offerStored(group, revision, new OutlineBuilder(events).finish(), onRefused)
+  }
+
+  #offerOne(
+    group: WatcherGroup,
+    revision: number,
+    event: WatchEvent,
+    onRefused: OnRefused,
+  ): number {
     let offered = 0
-    for (const [ofRange, audiences] of this.#audiences) {
-      for (const { watchers, events } of audiences) {
-        const bytes = sizeOf(events)
-        for (const watcher of watchers) {
-          if (events.length === 0 || !ofRange.has(watcher)) continue
-          offered++
-          if (!watcher.stream.offer(watcher, events, bytes, revision)) onRefused(watcher)
-        }
+    let withPrevious: EncodedEvents | undefined
+    for (const watchers of group.matching(event.key)) {
+      for (const watcher of watchers) {
+        if (revision < watcher.next || !watcher.wants(event)) continue
+        offered++
+        const encoded = watcher.options.withPrevious
+          ? (withPrevious ??= event.withPrevious(this.#store))
+          : event.plain()
+        if (!watcher.stream.offer(watcher, encoded, sizeOf(encoded), revision)) onRefused(watcher)
       }
     }
     return offered
   }
+
+  /** Collects the events once for each audience. Gives up if they take too much memory. */
+  #list(group: WatcherGroup, { revision, events }: RevisionEvents): Audiences | undefined {
+    const audiences = new Map<ReadonlySet<Watcher>, readonly Audience[]>()
+    let bytes = 0
+    for (const event of events) {
+      const interested = group.matching(event.key).flatMap((ofRange) => {
+        if (!audiences.has(ofRange)) audiences.set(ofRange, audiencesOf(ofRange, revision))
+        return audiences.get(ofRange)!.filter(({ watchers }) => watchers[0].wants(event))
+      })
+      bytes += this.#addTo(interested, event)
+      if (bytes > this.listedBytes) return undefined
+    }
+    return audiences
+  }
+
+  /** Returns the memory that the event takes in these lists. */
+  #addTo(audiences: readonly Audience[], event: WatchEvent): number {
+    if (audiences.length === 0) return 0
+    let plain: Uint8Array | undefined
+    let withPrevious: Uint8Array | undefined
+    for (const { watchers, events } of audiences) {
+      if (!watchers[0].options.withPrevious) events.push((plain ??= event.plain()[0]!))
+      else events.push((withPrevious ??= event.withPrevious(this.#store)[0]!))
+    }
+    const bytes = (plain?.length ?? 0) + (withPrevious?.length ?? 0)
+    return bytes + CHANGE_BYTES + audiences.length * EVENT_OVERHEAD_BYTES
+  }
+
+  #offerStored(
+    group: WatcherGroup,
+    revision: number,
+    outline: readonly ChangeRun[],
+    onRefused: OnRefused,
+  ): number {
+    const { compactedRevision } = this.#store
+    let offered = 0
+    for (const watcher of group.watchers()) {
+      const { range, withoutPuts, withoutDeletes, withPrevious } = watcher.options
+      if (watcher.state === 'ended' || revision < watcher.next) continue
+      if (!this.#mayChange(range, revision, outline)) continue
+      offered++
+      const filter = { range, withoutPuts, withoutDeletes }
+      const hasPrevious = withPrevious && revision > compactedRevision
+      const query: EventQuery = { revision, outline, ...filter, withPrevious: hasPrevious }
+      // A compaction may pass a catch-up round, whose pin would not outlast the queue.
+      if (revision < compactedRevision) watcher.stream.endCompacted(watcher, compactedRevision)
+      else if (!watcher.stream.offerStored(watcher, query)) onRefused(watcher)
+    }
+    return offered
+  }
+
+  /** The answer is exact for a single key. */
+  #mayChange(range: KeyRange, revision: number, outline: readonly ChangeRun[]): boolean {
+    if (range.type !== 'point') return outline.some((run) => rangesOverlap(run.range, range))
+    const index = this.#store.index.get(range.key)
+    return index !== undefined && countUpTo(index, revision) > countUpTo(index, revision - 1)
+  }
+}
+
+/** Skips the watchers that leave the group in the meantime. */
+function offerLists(all: Audiences, revision: number, onRefused: OnRefused): number {
+  let offered = 0
+  for (const [ofRange, audiences] of all) {
+    for (const { watchers, events } of audiences) {
+      const bytes = sizeOf(events)
+      for (const watcher of watchers) {
+        if (events.length === 0 || !ofRange.has(watcher)) continue
+        offered++
+        if (!watcher.stream.offer(watcher, events, bytes, revision)) onRefused(watcher)
+      }
+    }
+  }
+  return offered
 }
 
 function audiencesOf(ofRange: ReadonlySet<Watcher>, revision: number): Audience[] {
@@ -104,8 +164,4 @@ function sizeOf(events: EncodedEvents): number {
   let bytes = 0
   for (const event of events) bytes += event.length + EVENT_OVERHEAD_BYTES
   return bytes
-}
-
-function encodedFor(watcher: Watcher, event: WatchEvent, store: PreviousVersions): EncodedEvents {
-  return watcher.options.withPrevious ? event.withPrevious(store) : event.plain()
 }

@@ -19,6 +19,12 @@ export interface PreviousVersions {
   recordOnce(revision: Revision): EncodedKeyValue
 }
 
+/**
+ * An event keeps its previous value only if that is at most this much longer than its own record,
+ * because the caches that hold events count just the records.
+ */
+const KEPT_SURPLUS_BYTES = 256
+
 /** One or more encoded events, in order. */
 export type EncodedEvents = readonly Uint8Array[]
 
@@ -29,6 +35,7 @@ export function joinEvents(events: EncodedEvents): Uint8Array {
 export class WatchEvent {
   readonly key: Key
   readonly type: 'put' | 'delete'
+  readonly sub: number
   /** Whether the previous value has been brought into the page cache. */
   isPrefetched = false
   readonly #revision: number
@@ -38,9 +45,10 @@ export class WatchEvent {
   #withPrevious: EncodedEvents | undefined
 
   /** A change read from history has no `previous`. */
-  constructor(revision: number, change: Change, isFromHistory: boolean) {
+  constructor(revision: number, sub: number, change: Change, isFromHistory: boolean) {
     this.key = change.key
     this.type = change.type
+    this.sub = sub
     this.#revision = revision
     this.#change = change
     this.#isFromHistory = isFromHistory
@@ -50,7 +58,9 @@ export class WatchEvent {
 
   /** Returns a list that holds only this event. */
   plain(): EncodedEvents {
-    this.#plain ??= [encodeEvent(this.type, this.#change.record, undefined)]
+    this.#plain ??= [
+      encodeEvent({ type: this.type, record: this.#change.record, previous: undefined }),
+    ]
     return this.#plain
   }
 
@@ -63,12 +73,12 @@ export class WatchEvent {
     if (this.#revision - 1 < store.compactedRevision) return this.plain()
     if (this.#withPrevious !== undefined) return this.#withPrevious
     const revision = this.#previous(store)
-    const previous = revision && store.recordOnce(revision)
-    this.#withPrevious =
-      previous === undefined
-        ? this.plain()
-        : [encodeEvent(this.type, this.#change.record, previous)]
-    return this.#withPrevious
+    if (revision === undefined) return (this.#withPrevious = this.plain())
+    const { type, record } = this.#change
+    const previous = store.recordOnce(revision)
+    const encoded = [encodeEvent({ type, record, previous })]
+    if (previous.length <= record.length + KEPT_SURPLUS_BYTES) this.#withPrevious = encoded
+    return encoded
   }
 
   /** Returns the record that `withPrevious` may have to read from the disk, if any. */

@@ -11,8 +11,8 @@
  * caller of `beginRound` feeds watchers that are behind from history. A full stream costs no extra
  * memory: its watchers keep their position and resume when it drains, at once if their next
  * revisions are in memory (queue-refill.ts). A watcher whose next revision is compacted is canceled
- * with the compacted revision. Synced watchers of keys that a sweep deletes are deferred until it
- * is written (deferred-watchers.ts).
+ * with the compacted revision. A large revision is never listed: each stream gets a reference to
+ * it, and reads its events from the store (stored-events.ts).
  *
  * Invariants: commits have consecutive revisions; a synced watcher needs nothing at or below
  * `revision`; a stalled or starving one does.
@@ -25,7 +25,8 @@ import { CatchUpRound } from './catch-up-round.ts'
 import { QueueRefill } from './queue-refill.ts'
 import { CommittedRevision, RecentRevisions } from './recent-revisions.ts'
 import { SharedEventTable } from './shared-events.ts'
-import { deliverRevision } from './watch-delivery.ts'
+import { StoredEventTable } from './stored-events.ts'
+import { WatchDelivery } from './watch-delivery.ts'
 import {
   WATCH_LIMITS,
   type StreamAccount,
@@ -33,17 +34,14 @@ import {
   type WatchMemory,
 } from './watch-limits.ts'
 import { WatchStream, type StreamHost } from './watch-stream.ts'
-import { DeferredWatchers } from './deferred-watchers.ts'
-import type { Sweep } from './sweep.ts'
 import type { Watcher } from './watcher.ts'
 import { WatcherGroup } from './watcher-group.ts'
 
-const NO_SWEEPS: readonly Sweep[] = []
 const UNLIMITED: WatchMemory = { spareBytes: Infinity, adjustShared: () => undefined }
 /**
  * Events can be read again from history, so they take only this much of the account's spare memory.
  */
-const SPARE_SHARE = { queued: 1 / 4, deferred: 1 / 16 }
+const QUEUED_SHARE = 1 / 4
 /**
  * While no watcher is behind, only this many revisions stay in memory, for watches that follow a
  * list. More would outlive two scavenges, and then wait for a full collection.
@@ -51,23 +49,23 @@ const SPARE_SHARE = { queued: 1 / 4, deferred: 1 / 16 }
 const SPARE_REVISIONS = 64
 
 export class WatchHub {
+  readonly stored: StoredEventTable
   readonly #limits: WatchLimits
   readonly #memory: WatchMemory
   readonly #store: Store
   #revision: number
   #recent: RecentRevisions
   readonly #synced: WatcherGroup
-  readonly #syncedWatchers: Set<Watcher>
   /** In the order in which they will be fed. */
   readonly #starving: Set<Watcher>
   readonly #streams: Set<WatchStream>
   readonly #awaiting: Set<WatchStream>
   readonly #host: StreamHost
+  readonly #delivery: WatchDelivery
   readonly #refill: QueueRefill
   readonly #pace = new ApplyPace()
   readonly #shared = new SharedEventTable((bytes) => this.#memory.adjustShared(bytes))
   #round: CatchUpRound | undefined
-  #deferred: DeferredWatchers | undefined
   #onStarving: () => void
   #watcherCount: number
   #bytes: number
@@ -80,27 +78,23 @@ export class WatchHub {
     this.#revision = store.currentRevision
     this.#recent = this.#emptyRecent(this.#revision)
     this.#synced = new WatcherGroup()
-    this.#syncedWatchers = new Set()
     this.#starving = new Set()
     this.#streams = new Set()
     this.#awaiting = new Set()
+    this.stored = new StoredEventTable(store, this.#shared, limits)
     this.#host = this.#makeHost()
-    this.#refill = new QueueRefill(store, (revision) =>
+    this.#delivery = new WatchDelivery(store, limits.listedBytes)
+    this.#refill = new QueueRefill(store, this.#delivery, (revision) =>
       revision > this.#revision
         ? undefined
         : (this.#recent.get(revision) ?? this.#round?.batched(revision)),
     )
     this.#round = undefined
-    this.#deferred = undefined
     this.#onStarving = () => undefined
     this.#watcherCount = 0
     this.#bytes = 0
     this.#events = 0
-    store.observeSweeps((sweep, changes) => this.#deferred?.onSwept(sweep, changes))
-    store.observeBumps(() => {
-      this.endDeferred()
-      this.onAdopted()
-    })
+    store.observeBumps(() => this.onAdopted())
   }
 
   /** The newest revision delivered. */
@@ -123,7 +117,7 @@ export class WatchHub {
 
   /** The number of watchers that are behind. */
   get slowCount(): number {
-    return this.#watcherCount - this.#syncedWatchers.size
+    return this.#watcherCount - this.#synced.size
   }
 
   /**
@@ -167,50 +161,22 @@ export class WatchHub {
   /** Call it every few seconds. A watcher that is further behind reads from the store. */
   dropOldRevisions(): void {
     this.#recent.dropOld()
+    this.stored.age()
   }
 
   /** Must be called right after each transaction. Ignores those that changed nothing. */
   onCommit(commit: Commit): void {
-    const { revision, changes, sweeps = NO_SWEEPS } = commit
-    if (changes.length === 0 && sweeps.length === 0) return
+    const { revision, changes, sweeps } = commit
+    if (changes.length === 0 && sweeps === undefined) return
     assert(revision === this.#revision + 1, 'the hub receives every revision')
-    for (const sweep of sweeps) this.#defer(sweep)
     const committed = new CommittedRevision(commit)
     this.#pace.onWritten(committed.recordBytes)
-    this.#deferred?.push(committed, sweeps)
     if (this.slowCount === 0) this.#recent.keepNewest(SPARE_REVISIONS)
-    if (sweeps.length === 0) this.#recent.push(committed)
-    else this.#recent = this.#emptyRecent(revision)
-    if (this.#synced.size > 0) {
-      deliverRevision(this.#synced, committed.once(), this.#store, (watcher) =>
-        this.#fallBehind(watcher),
-      )
-    }
+    this.#recent.push(committed)
+    if (this.#synced.size > 0)
+      this.#delivery.deliver(this.#synced, committed.once(), (watcher) => this.#fallBehind(watcher))
     this.#revision = revision
-    // This must come after the revision is updated, so that this sweep's watchers count as behind.
-    if (this.#deferred !== undefined && this.#deferred.bytes > this.#deferredBytesMax)
-      this.endDeferred()
     for (const stream of this.#awaiting) stream.onRevision()
-  }
-
-  /** Whether any watcher is waiting for a sweep. */
-  get hasDeferred(): boolean {
-    return this.#deferred !== undefined
-  }
-
-  /** Sends about `max` deferred revisions. Returns false if there is nothing to send now. */
-  sendDeferred(max: number): boolean {
-    if (this.#deferred === undefined) return false
-    if (this.#deferred.step(max)) return true
-    if (this.#deferred.isDone) this.endDeferred()
-    return false
-  }
-
-  /** Stops deferring. Watchers that have not received everything catch up from history. */
-  endDeferred(): void {
-    const deferred = this.#deferred
-    this.#deferred = undefined
-    for (const watcher of deferred?.end() ?? []) this.#classify(watcher)
   }
 
   /**
@@ -222,12 +188,13 @@ export class WatchHub {
   onAdopted(): void {
     const { currentRevision } = this.#store
     assert(currentRevision >= this.#revision, 'an adopted state is not older')
-    const attached = [...this.#syncedWatchers, ...this.#starving]
+    const attached = [...this.#synced.watchers(), ...this.#starving]
     for (const watcher of attached) {
       this.#detach(watcher)
       // No watcher counts as synced with the new state until its position has been checked.
       watcher.state = 'starving'
     }
+    this.stored.resume()
     this.#revision = currentRevision
     this.#recent = this.#emptyRecent(this.#revision)
     // Output for one watcher may cause its stream to cancel another.
@@ -250,7 +217,7 @@ export class WatchHub {
       watcher.state = 'feeding'
     }
     const batchBytes = Math.floor((this.#limits.recentBytes / 2) * (this.#memory.cacheShare ?? 1))
-    this.#round = new CatchUpRound(this.#store, this.#recent, batchBytes, members, {
+    this.#round = new CatchUpRound(this.#store, this.#delivery, this.#recent, batchBytes, members, {
       first: lead.next,
       last,
     })
@@ -264,29 +231,8 @@ export class WatchHub {
     for (const watcher of round.end()) this.#classify(watcher)
   }
 
-  /** Defers the synced watchers of keys that the sweep deletes, and the others of their streams. */
-  #defer({ keys, revision }: Sweep): void {
-    const synced = [...this.#syncedWatchers]
-    const affected = synced.filter(({ options }) => keys.overlaps(options.range))
-    const streams = new Set(affected.map(({ stream }) => stream))
-    const watchers = synced.filter(({ stream }) => streams.has(stream))
-    if (watchers.length === 0) return
-    this.#deferred ??= new DeferredWatchers(this.#store, revision, (watcher) =>
-      watcher.stream.stall(watcher),
-    )
-    for (const watcher of watchers) {
-      this.#detach(watcher)
-      watcher.state = 'deferred'
-      this.#deferred.add(watcher)
-    }
-  }
-
   get #queuedBytesMax(): number {
-    return Math.min(this.#limits.totalBytes, this.#memory.spareBytes * SPARE_SHARE.queued)
-  }
-
-  get #deferredBytesMax(): number {
-    return Math.min(this.#limits.deferredBytes, this.#memory.spareBytes * SPARE_SHARE.deferred)
+    return Math.min(this.#limits.totalBytes, this.#memory.spareBytes * QUEUED_SHARE)
   }
 
   #emptyRecent(upTo: number): RecentRevisions {
@@ -302,6 +248,7 @@ export class WatchHub {
       },
       limits: this.#limits,
       shared: this.#shared,
+      stored: this.stored,
       lastOutput: undefined,
       hasRoom: (bytes) => this.waitingBytes + bytes <= this.#queuedBytesMax,
       onQueued: (bytes, events) => {
@@ -343,7 +290,6 @@ export class WatchHub {
       watcher.state = 'synced'
       watcher.isBehind = false
       this.#synced.add(watcher)
-      this.#syncedWatchers.add(watcher)
       watcher.stream.onSynced(watcher, this.#revision)
     } else {
       watcher.state = 'starving'
@@ -357,7 +303,6 @@ export class WatchHub {
     switch (watcher.state) {
       case 'synced':
         this.#synced.delete(watcher)
-        this.#syncedWatchers.delete(watcher)
         watcher.next = Math.max(watcher.next, this.#revision + 1)
         return
       case 'starving':
@@ -365,9 +310,6 @@ export class WatchHub {
         return
       case 'feeding':
         this.#round?.remove(watcher)
-        return
-      case 'deferred':
-        this.#deferred?.remove(watcher)
         return
       case 'stalled':
       case 'ended':

@@ -12,8 +12,12 @@ export interface WatchLimits {
   /** The newest revisions, kept in memory for watchers that are a little behind. */
   readonly recentRevisions: number
   readonly recentBytes: number
-  /** Bytes of records kept for deferred watchers. Above this, they catch up from history. */
-  readonly deferredBytes: number
+  /** If a revision's events take more memory than this, each stream reads them from the store. */
+  readonly listedBytes: number
+  /**
+   * Such events are read this much at a time. A slice ends with the event that reaches the size.
+   */
+  readonly sliceBytes: number
   /** Revisions read from the store per round, so that other watchers do not wait long. */
   readonly roundRevisions: number
 }
@@ -25,7 +29,8 @@ export const WATCH_LIMITS: WatchLimits = {
   outputBytes: 64 * 1024,
   recentRevisions: 4096,
   recentBytes: 8 * 1024 * 1024,
-  deferredBytes: 64 * 1024 * 1024,
+  listedBytes: 2 * 1024 * 1024,
+  sliceBytes: 128 * 1024,
   roundRevisions: 10_000,
 }
 

@@ -1,6 +1,7 @@
 /** The messages that a watch stream queues for its client. */
 
 import type { SharedEvents } from './shared-events.ts'
+import type { StoredEvents } from './stored-events.ts'
 import type { EncodedEvents } from './watch-event.ts'
 
 export type WatchRejection =
@@ -22,8 +23,17 @@ export interface EventsOutput {
   /** The same list as `events`, once it has been copied and may be appended to. */
   ownEvents: Uint8Array[] | undefined
   bytes: number
-  /** Set for a large revision, which has an output to itself. */
+  /** Set for a revision that streams share. It has an output to itself. */
   readonly shared: SharedEvents | undefined
+  readonly fragment: boolean
+}
+
+/** The events of a large revision, if the watch has any. The taker must release them. */
+export interface StoredOutput {
+  readonly type: 'stored'
+  readonly watchId: bigint
+  readonly revision: number
+  readonly events: StoredEvents
   readonly fragment: boolean
 }
 
@@ -42,4 +52,5 @@ export type WatchOutput =
   | { readonly type: 'revoked'; readonly watchId: bigint; readonly revision: number }
   | { readonly type: 'compacted'; readonly watchId: bigint; readonly compactRevision: number }
   | EventsOutput
+  | StoredOutput
   | ProgressOutput

@@ -14,7 +14,9 @@
 import { assert } from '../base/assert.ts'
 import { rangeContains, rangeEnd, rangeStart, type KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
+import type { EventQuery } from './event-walk.ts'
 import type { SharedEvents, SharedEventTable } from './shared-events.ts'
+import type { StoredEventTable } from './stored-events.ts'
 import type { EncodedEvents } from './watch-event.ts'
 import type { StreamAccount, WatchLimits } from './watch-limits.ts'
 import type { EventsOutput, WatchOutput, WatchRejection } from './watch-output.ts'
@@ -22,6 +24,8 @@ import { Watcher, type WatchOptions } from './watcher.ts'
 
 /** The memory that an output uses in addition to its events. */
 const OUTPUT_OVERHEAD_BYTES = 96
+/** The memory of an output whose events are in the store. */
+const STORED_OUTPUT_BYTES = 512
 /** The memory of a watch, without its keys. */
 const WATCH_BYTES = 410
 /** Streams share the bytes of a larger revision. A smaller one is cheaper to copy. */
@@ -36,6 +40,7 @@ export interface StreamHost {
   readonly revision: number
   readonly limits: WatchLimits
   readonly shared: SharedEventTable
+  readonly stored: StoredEventTable
   /**
    * The newest small output that cannot grow. Streams with the same watch queue the same object.
    */
@@ -135,7 +140,9 @@ export class WatchStream {
     const queued = watchers.length === 0 ? [] : this.#queue.slice(this.#head)
     const waiting = new Set(
       queued.flatMap((one) =>
-        one.type === 'events' && one.revision >= revision ? one.watchId : [],
+        (one.type === 'events' || one.type === 'stored') && one.revision >= revision
+          ? one.watchId
+          : [],
       ),
     )
     return watchers.map(({ id, options, state, next }) => {
@@ -223,6 +230,22 @@ export class WatchStream {
     return this.#taken(output)
   }
 
+  /** Releases an output that was taken, and will not be sent. */
+  discard(output: WatchOutput): void {
+    if (output.type === 'stored') this.#hub.stored.release(output.events)
+  }
+
+  /**
+   * Cancels a watch as if the revision had been compacted, so that its client lists again. The
+   * sender must drop the watch's outputs up to the cancellation. Returns false if the watch has
+   * ended.
+   */
+  giveUp(id: bigint, revision: number): boolean {
+    const watcher = this.#watchers.get(id)
+    if (watcher !== undefined) this.endCompacted(watcher, revision + 1)
+    return watcher !== undefined
+  }
+
   /** Reports what the sender has taken but not sent yet: bytes of its own, and shared events. */
   hold(bytes: number, events?: SharedEvents): void {
     if (this.#isClosed) return
@@ -239,7 +262,7 @@ export class WatchStream {
   close(): void {
     if (this.#isClosed) return
     for (const watcher of this.#watchers.values()) this.#forget(watcher)
-    while (this.hasOutput) this.take()
+    while (this.hasOutput) this.discard(this.take()!)
     this.hold(0)
     this.#hub.awaitRevision(this, false)
     this.#isClosed = true
@@ -250,8 +273,7 @@ export class WatchStream {
 
   /** Queues all of a watcher's events for one revision, or returns false if they do not fit. */
   offer(watcher: Watcher, events: EncodedEvents, bytes: number, revision: number): boolean {
-    if ((this.#isHeldUp && !watcher.isBehind) || !this.#hasRoom(bytes + OUTPUT_OVERHEAD_BYTES))
-      return false
+    if (!this.#accepts(watcher, bytes + OUTPUT_OVERHEAD_BYTES)) return false
     watcher.hasRecentEvents = true
     const { tail } = watcher
     const { outputBytes } = this.#hub.limits
@@ -264,6 +286,20 @@ export class WatchStream {
       this.#onQueued(bytes, events.length)
     } else this.#pushEvents(watcher, events, bytes, revision, undefined)
     if (this.#queuedBytes >= FILLING_SHARE * this.#bytesMax) this.#onFilling?.()
+    return true
+  }
+
+  /** Like `offer`, for events that stay in the store until they are sent. */
+  offerStored(watcher: Watcher, query: EventQuery): boolean {
+    if (!this.#accepts(watcher, STORED_OUTPUT_BYTES)) return false
+    watcher.hasRecentEvents = true
+    watcher.tail = undefined
+    const { id: watchId, options } = watcher
+    const { revision } = query
+    const events = this.#hub.stored.retain(query)
+    this.#countStored(1)
+    this.#push({ type: 'stored', watchId, revision, events, fragment: options.fragment })
+    this.#onFilling?.()
     return true
   }
 
@@ -310,7 +346,8 @@ export class WatchStream {
     watcher.tail = undefined
   }
 
-  #hasRoom(bytes: number): boolean {
+  #accepts(watcher: Watcher, bytes: number): boolean {
+    if (this.#isHeldUp && !watcher.isBehind) return false
     if (this.bytes === 0) return bytes <= COPIED_BYTES_MAX || this.#account?.hasRoom() !== false
     return this.bytes + bytes <= this.#bytesMax && this.#hub.hasRoom(bytes)
   }
@@ -370,6 +407,11 @@ export class WatchStream {
     this.#onQueued(sign * (ownBytes + OUTPUT_OVERHEAD_BYTES), sign * events.length)
   }
 
+  #countStored(sign: 1 | -1): void {
+    this.#queuedBytes += sign * STORED_OUTPUT_BYTES
+    this.#onQueued(sign * STORED_OUTPUT_BYTES, 0)
+  }
+
   #push(output: WatchOutput): void {
     assert(!this.#isClosed, 'a closed stream produces no output')
     const wasEmpty = !this.hasOutput
@@ -378,6 +420,10 @@ export class WatchStream {
   }
 
   #taken(output: WatchOutput): WatchOutput {
+    if (output.type === 'stored') {
+      this.#countStored(-1)
+      this.#resume()
+    }
     if (output.type !== 'events') return output
     const watcher = this.#watchers.get(output.watchId)
     if (watcher?.tail === output) watcher.tail = undefined

@@ -23,6 +23,11 @@ export class WatcherGroup {
     return this.#size
   }
 
+  /** Returns a copy, so the caller may change the group while it goes through them. */
+  watchers(): Watcher[] {
+    return [...this.#points.values()].flatMap((ofKey) => [...ofKey]).concat(this.#ranges.values())
+  }
+
   add(watcher: Watcher): void {
     const { range } = watcher.options
     this.#size++

@@ -1,33 +1,29 @@
 /** One watch on one stream: its options and its position. */
 
-import type { KeyRange } from '../base/key-range.ts'
+import type { EventFilter, EventQuery } from './event-walk.ts'
 import type { EventsOutput } from './watch-output.ts'
 import type { EncodedEvents, WatchEvent } from './watch-event.ts'
 
-export interface WatchOptions {
-  readonly range: KeyRange
+export interface WatchOptions extends EventFilter {
   /** The first revision to deliver; 0 means the next one. */
   readonly startRevision: number
-  readonly withoutPuts: boolean
-  readonly withoutDeletes: boolean
-  readonly withPrevious: boolean
   readonly progressNotify: boolean
   readonly fragment: boolean
 }
 
 /**
  * - synced: gets each revision as it is committed.
- * - deferred: gets each revision, but only after a sweep has been fully written.
  * - starving: is behind, and waits for a catch-up round.
  * - feeding: is in a catch-up round.
  * - stalled: waits for room in its stream.
  * - ended: gets nothing more.
  */
-export type WatcherState = 'synced' | 'deferred' | 'starving' | 'feeding' | 'stalled' | 'ended'
+export type WatcherState = 'synced' | 'starving' | 'feeding' | 'stalled' | 'ended'
 
 /** The methods of a WatchStream that the hub calls for one of its watchers. */
 export interface WatcherStream {
   offer(watcher: Watcher, events: EncodedEvents, bytes: number, revision: number): boolean
+  offerStored(watcher: Watcher, query: EventQuery): boolean
   stall(watcher: Watcher): void
   endCompacted(watcher: Watcher, compactRevision: number): void
   onSynced(watcher: Watcher, revision: number): void

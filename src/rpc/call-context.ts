@@ -29,6 +29,8 @@ export interface CallContext {
   reserve?(bytes: number, expectedBytes: number): void
   /** Whether memory is reserved for the response, as it is when a call runs again. */
   readonly hasReserved?: boolean | undefined
+  /** Returns the size of a MessageSlice's body on the wire, if that is not protobuf. */
+  readonly sliceSize?: ((body: Uint8Array) => number) | undefined
   /**
    * Set while the call is traced. Receives the stages of each read or write, and when the last
    * ended.

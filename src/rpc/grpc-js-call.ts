@@ -12,9 +12,10 @@ import type {
 import { commonNameOf } from '../tls/certificate-name.ts'
 import { CallState } from './call-state.ts'
 import type { CallContext, EngineOptions, Method, ResponseStream } from './engine.ts'
+import { isUnfinished, MessageSlice } from './message-parts.ts'
 import type { RequestStream } from './request-stream.ts'
 import { STATUS, type StatusError } from './status.ts'
-import type { ServerHttp2Stream } from 'node:http2'
+import { constants, type ServerHttp2Stream } from 'node:http2'
 import type { ConnectionAccount } from '../memory/connection-account.ts'
 import { accountOf } from './socket-accounts.ts'
 import { forClient, guardMethods } from './client-boundary.ts'
@@ -91,6 +92,7 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
   #queuedBytes = 0
   #isClosed = false
   #isBlocked = false
+  #isInMessage = false
   #drainListener: (() => void) | undefined
 
   constructor(call: WritableCall | DuplexCall, state: CallState) {
@@ -119,9 +121,11 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
     const queued = bytes.length + 5
     this.#queuedBytes += queued
     this.#state.account.reserve('transfer', queued)
-    transportOf(this.#call).sendMessage(bytes, () =>
-      forClient(this.account, () => this.#onSent(queued)),
-    )
+    const onSent = (): void => forClient(this.account, () => this.#onSent(queued))
+    // grpc-js would make a message of each slice.
+    if (response instanceof MessageSlice) streamOf(this.#call).write(bytes, onSent)
+    else transportOf(this.#call).sendMessage(bytes, onSent)
+    this.#isInMessage = isUnfinished(response)
     this.#isBlocked = this.#queuedBytes >= SEND_QUEUE_BYTES
     return !this.#isBlocked
   }
@@ -137,7 +141,8 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
   /** Messages that were already sent still arrive before the status. */
   fail(error: StatusError): void {
     if (!this.#state.finish(error.code)) return
-    this.#call.emit('error', { code: error.code, details: error.message })
+    if (this.#isInMessage) streamOf(this.#call).close(constants.NGHTTP2_REFUSED_STREAM)
+    else this.#call.emit('error', { code: error.code, details: error.message })
   }
 
   #onSent(bytes: number): void {

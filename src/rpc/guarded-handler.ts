@@ -69,8 +69,8 @@ class GuardedExchange implements HttpBody, HttpResponse {
     this.#response.start(status, headers)
   }
 
-  write(bytes: Uint8Array): boolean {
-    return this.#response.write(bytes)
+  write(bytes: Uint8Array, leftBytes?: number): boolean {
+    return this.#response.write(bytes, leftBytes)
   }
 
   end(bytes?: Uint8Array): void {

@@ -73,9 +73,9 @@ export interface HttpResponse {
   start(status: number, headers: HttpHeaders): void
   /**
    * Queues a chunk of the body; an empty one flushes the headers. Returns false on backpressure:
-   * wait for `onDrain`.
+   * wait for `onDrain`. The next writes add `leftBytes` more to the same chunk.
    */
-  write(bytes: Uint8Array): boolean
+  write(bytes: Uint8Array, leftBytes?: number): boolean
   /** Runs when writing can resume after a false. A later listener replaces an earlier one. */
   onDrain(listener: () => void): void
   /** Ends the response, optionally with a last chunk. */

@@ -106,6 +106,7 @@ class NodeHttpResponse implements HttpResponse {
   #goneListeners: (() => void)[] = []
   #isGone = false
   #isEnded = false
+  #isInChunk = false
 
   constructor(response: NodeResponse, knowsNextRequest?: () => boolean) {
     this.#response = response
@@ -135,9 +136,11 @@ class NodeHttpResponse implements HttpResponse {
     response.writeHead(status, headers as Record<string, string>)
   }
 
-  write(bytes: Uint8Array): boolean {
+  write(bytes: Uint8Array, leftBytes = 0): boolean {
     if (this.#isGone) return false
     const response = this.#response as ServerResponse
+    if (response.chunkedEncoding && (this.#isInChunk || leftBytes > 0))
+      return this.#writeInChunk(response, bytes, leftBytes)
     if (bytes.length > 0 && response.req.method !== 'HEAD') return response.write(bytes)
     response.flushHeaders()
     return true
@@ -166,6 +169,17 @@ class NodeHttpResponse implements HttpResponse {
     const response = this.#response
     if ('stream' in response) response.stream.close(INTERNAL_ERROR)
     else response.destroy()
+  }
+
+  /** Node makes a chunk of each write, so a chunk that spans several is framed here. */
+  #writeInChunk(response: ServerResponse, bytes: Uint8Array, leftBytes: number): boolean {
+    response.chunkedEncoding = false
+    if (!this.#isInChunk) response.write(`${(bytes.length + leftBytes).toString(16)}\r\n`)
+    this.#isInChunk = leftBytes > 0
+    const hasRoom = response.write(bytes)
+    if (!this.#isInChunk) response.write('\r\n')
+    response.chunkedEncoding = true
+    return hasRoom
   }
 
   #onClose(): void {

@@ -56,6 +56,38 @@ export class SharedMessage extends MessageParts {
   }
 }
 
+/**
+ * A slice of a streamed message that is too long for memory. The slices of a message follow each
+ * other directly. The first has a head, and each body has whole elements of the last field.
+ *
+ * Its parts are its bytes on the wire, so the first slice includes gRPC's prefix.
+ */
+export class MessageSlice extends MessageParts {
+  readonly head: Uint8Array | undefined
+  readonly body: Uint8Array
+  /** The size of the later slices, by the call's `sliceSize`. */
+  readonly leftBytes: number
+
+  constructor(head: Uint8Array | undefined, body: Uint8Array, leftBytes: number) {
+    super(head ? [grpcPrefix(head.length + body.length + leftBytes), head, body] : [body])
+    this.head = head
+    this.body = body
+    this.leftBytes = leftBytes
+  }
+}
+
+/** Whether the message needs further slices. Until then, its stream can only be reset. */
+export function isUnfinished(message: unknown): boolean {
+  return message instanceof MessageSlice && message.leftBytes > 0
+}
+
+/** A flag for compression, and the length. */
+function grpcPrefix(length: number): Uint8Array {
+  const prefix = Buffer.alloc(5)
+  prefix.writeUInt32BE(length, 1)
+  return prefix
+}
+
 export function wholeOf(message: EncodedMessage): Uint8Array {
   return message instanceof MessageParts ? message.whole() : message
 }

@@ -147,13 +147,13 @@ class WebSocketExchange implements HttpBody, HttpResponse {
     })
   }
 
-  write(bytes: Uint8Array): boolean {
+  write(bytes: Uint8Array, leftBytes = 0): boolean {
     if (this.#isGone) return false
     const webSocket = this.#webSocket
     if (webSocket === undefined) return this.#socket.write(bytes)
     if (bytes.length === 0) return !this.#isFull
     this.#cork()
-    webSocket.send(bytes, { binary: false }, () =>
+    webSocket.send(bytes, { binary: false, fin: leftBytes === 0 }, () =>
       forClient(accountOf(this.#socket), () => this.#onSent()),
     )
     this.#isFull ||= webSocket.bufferedAmount >= QUEUE_BYTES

@@ -103,6 +103,10 @@ export class IdentifiedCall implements ClientCall {
     this.#context.reserve?.(bytes, expectedBytes)
   }
 
+  get sliceSize(): CallContext['sliceSize'] {
+    return this.#context.sliceSize
+  }
+
   get onStages(): CallContext['onStages'] {
     return this.#context.onStages
   }

@@ -8,11 +8,11 @@ import type { CatchUpRound } from '../../src/mvcc/catch-up-round.ts'
 import type { HistoricChange } from '../../src/mvcc/history.ts'
 import { Store, type Commit } from '../../src/mvcc/store.ts'
 import { WatchHub } from '../../src/mvcc/watch-hub.ts'
-import type { WatchOutput } from '../../src/mvcc/watch-output.ts'
 import type { WatchStream } from '../../src/mvcc/watch-stream.ts'
 import type { WatchOptions } from '../../src/mvcc/watcher.ts'
 import { HistoryModel } from '../support/comparison/history-model.ts'
 import { MemoryBackend } from '../support/storage/memory-backend.ts'
+import { OutputReader, type ReadOutput } from './support/output-reader.ts'
 import { WatchChecker } from './support/watch-checker.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
@@ -20,12 +20,13 @@ const KEYS = ['a', 'b', 'ba', 'c', 'd'].map(keyFromText)
 /** Small enough that a few commands reach every code path. */
 const LIMITS = {
   streamBytes: 300,
-  gatheringBytes: 400,
-  totalBytes: 700,
+  gatheringBytes: 1200,
+  totalBytes: 2000,
   outputBytes: 120,
   recentRevisions: 3,
-  recentBytes: 100,
-  deferredBytes: 30,
+  recentBytes: 500,
+  listedBytes: 500,
+  sliceBytes: 20,
   roundRevisions: 4,
 }
 const STREAMS = 3
@@ -64,7 +65,7 @@ type Command =
     }
   | { readonly type: 'take'; readonly stream: number; readonly count: number }
   | { readonly type: 'feed'; readonly moves: number }
-  | { readonly type: 'write-swept'; readonly keys: number; readonly revisions: number }
+  | { readonly type: 'write-swept'; readonly keys: number; readonly agings: number }
   | { readonly type: 'compact'; readonly at: number; readonly steps: number }
 
 const anyKey = fc.constantFrom(...KEYS)
@@ -172,7 +173,7 @@ const anyCommand: fc.Arbitrary<Command> = fc.oneof(
     arbitrary: fc.record({
       type: fc.constant('write-swept' as const),
       keys: fc.nat(2),
-      revisions: fc.nat(2),
+      agings: fc.constantFrom(0, 0, 0, 1, 7),
     }),
   },
   {
@@ -195,9 +196,13 @@ class Reading {
   readonly all: WatchChecker[] = []
   progressAnswers = 0
   isBlocked = false
+  /** A client whose stream has failed receives nothing more. */
+  hasFailed = false
+  readonly reader: OutputReader
 
-  constructor(stream: WatchStream) {
+  constructor(hub: WatchHub, stream: WatchStream) {
     this.stream = stream
+    this.reader = new OutputReader(hub, stream)
   }
 
   ask(checker: WatchChecker): void {
@@ -210,13 +215,14 @@ class Reading {
   }
 
   take(): boolean {
-    const output = this.stream.take()
-    if (output === undefined) return false
-    this.#on(output)
+    const output = this.reader.next()
+    if (output === 'lost') this.hasFailed = true
+    if (output === undefined || output === 'lost') return false
+    if (output !== 'busy') this.#on(output)
     return true
   }
 
-  #on(output: WatchOutput): void {
+  #on(output: ReadOutput): void {
     if (output.type === 'rejected') {
       expect(output.reason).toBe(this.#expectedRejections.shift())
       return
@@ -290,7 +296,7 @@ class World {
   readonly hub = new WatchHub(this.store, LIMITS)
   readonly feeding = new Feeding(this.hub)
   readonly readings = Array.from({ length: STREAMS }, (_, i) => this.#open(i))
-  readonly ended: WatchChecker[] = []
+  readonly ended: Reading[] = []
   wantedProgress = new Set<Reading>()
   compactions = 0
   adoptions = 0
@@ -323,12 +329,8 @@ class World {
         this.readings[command.stream]!.isBlocked = false
         this.readings[command.stream]!.stream.hold(0)
         return
-      case 'reopen': {
-        const [old] = this.readings.splice(command.stream, 1, this.#open(command.stream))
-        old!.stream.close()
-        this.ended.push(...old!.all)
-        return
-      }
+      case 'reopen':
+        return this.#reopen(command.stream)
       case 'take': {
         const reading = this.readings[command.stream]!
         for (let i = 0; i < command.count && !reading.isBlocked; i++) reading.take()
@@ -339,7 +341,7 @@ class World {
         return
       case 'write-swept':
         this.store.writeSweeps(command.keys)
-        this.hub.sendDeferred(command.revisions)
+        for (let i = 0; i < command.agings; i++) this.hub.stored.age()
         return
       case 'compact':
         return this.#compact(this.store, command.at, command.steps)
@@ -352,12 +354,12 @@ class World {
     const answers = this.readings.map((reading) => reading.progressAnswers)
     for (let idle = 0; idle < 2;) {
       this.store.writeSweeps(1)
-      const isTelling = this.hub.sendDeferred(1) || this.hub.hasDeferred
-      let moved = (await this.feeding.move()) || isTelling
-      for (const reading of this.readings) {
+      let moved = await this.feeding.move()
+      for (const [i, reading] of this.readings.entries()) {
         reading.isBlocked = false
         reading.stream.hold(0)
         while (reading.take()) moved = true
+        if (reading.hasFailed) this.#reopen(i)
       }
       idle = moved ? 0 : idle + 1
     }
@@ -376,14 +378,23 @@ class World {
     expect(this.hub.waitingBytes).toBe(0)
     expect(this.hub.waitingEvents).toBe(0)
     expect(this.hub.slowCount).toBe(0)
-    for (const reading of this.readings) reading.stream.close()
+    for (const reading of this.readings) reading.reader.close()
+    this.store.writeSweeps()
+    this.store.markCompacted(this.model.current)
+    expect(this.store.compaction()?.blocked, 'no pin is left').not.toBe(true)
     expect([this.hub.watcherCount, this.hub.streamCount]).toEqual([0, 0])
+  }
+
+  #reopen(index: number): void {
+    const [old] = this.readings.splice(index, 1, this.#open(index))
+    old!.reader.close()
+    this.ended.push(old!)
   }
 
   /** Every stream but the first gathers. */
   #open(index: number): Reading {
     const ignore = () => undefined
-    return new Reading(this.hub.open(ignore, index === 0 ? undefined : ignore))
+    return new Reading(this.hub, this.hub.open(ignore, index === 0 ? undefined : ignore))
   }
 
   /** Replaces the state with that of a member that is further ahead. */
@@ -395,7 +406,7 @@ class World {
     if (compact !== undefined) this.#compact(ahead, compact.at, compact.steps)
     // A round that reads only from memory may be in progress.
     if (endsRound || this.feeding.hasHistory) await this.feeding.end()
-    this.hub.endDeferred()
+    this.hub.stored.pause()
     ahead.writeSweeps()
     this.backend = sender.copy()
     this.store.adopt(await restored(this.backend, ahead))
@@ -457,14 +468,19 @@ function restored(backend: MemoryBackend, store: Store): Promise<Store> {
 const RUNS = 150 * TEST_FACTOR
 
 test('every watch receives exactly a replay of the log from its start revision', async () => {
-  const seen = { events: 0, compacted: 0, watches: 0, adoptions: 0 }
+  const seen = { events: 0, compacted: 0, watches: 0, adoptions: 0, slices: 0, failed: 0 }
   await fc.assert(
-    fc.asyncProperty(fc.array(anyCommand, { maxLength: 120, size: 'max' }), async (commands) => {
+    fc.asyncProperty(fc.array(anyCommand, { maxLength: 240, size: 'max' }), async (commands) => {
       const world = new World()
       for (const command of commands) await world.run(command)
       await world.settle()
       seen.adoptions += world.adoptions
-      for (const checker of [...world.ended, ...world.readings.flatMap(({ all }) => all)]) {
+      const readings = [...world.ended, ...world.readings]
+      for (const { reader, hasFailed } of readings) {
+        seen.slices += reader.sliceCount
+        if (hasFailed) seen.failed++
+      }
+      for (const checker of readings.flatMap(({ all }) => all)) {
         seen.watches++
         seen.events += checker.eventCount
         if (checker.compactRevision !== undefined) seen.compacted++
@@ -475,5 +491,7 @@ test('every watch receives exactly a replay of the log from its start revision',
   // A run that hits none of these proves nothing.
   expect(seen.events).toBeGreaterThan(RUNS * 9)
   expect(seen.compacted).toBeGreaterThan(RUNS / 10)
+  expect(seen.slices).toBeGreaterThan(RUNS * 2)
+  expect(seen.failed).toBeGreaterThan(RUNS / 50)
   expect(seen.adoptions).toBeGreaterThan(RUNS)
 })

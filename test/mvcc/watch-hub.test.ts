@@ -11,6 +11,7 @@ import type { EventsOutput, WatchOutput } from '../../src/mvcc/watch-output.ts'
 import type { WatchStream } from '../../src/mvcc/watch-stream.ts'
 import type { WatchOptions } from '../../src/mvcc/watcher.ts'
 import { MemoryBackend } from '../support/storage/memory-backend.ts'
+import { OutputReader } from './support/output-reader.ts'
 
 const A = keyFromText('a')
 
@@ -433,9 +434,10 @@ describe('the watches of a stream get one output for each revision, in order', (
     transaction.sweep(keyRange(A, B))
     setting.hub.onCommit(transaction.end())
     for (const key of [B, A, A]) setting.put(key)
-    setting.store.writeSweeps()
-    while (setting.hub.hasDeferred) setting.hub.sendDeferred(1)
-    expect(revisionsOf(stream)).toEqual([3, 4, 5, 6])
+    const outputs = new OutputReader(setting.hub, stream).drain()
+    expect(outputs.flatMap((one) => (one.type === 'events' ? one.revision : []))).toEqual([
+      3, 4, 5, 6,
+    ])
   })
 
   test('once they have caught up, while the missed revisions share an output', async () => {
@@ -508,14 +510,11 @@ test("a sweep's deletions arrive in order with their values, despite a compactio
     const cut = setting.store.compaction()
     for (let i = 0; i < 20; i++) cut?.step(9)
   }
-  expect(typesOf(drain(stream))).toEqual(['created'])
-  setting.store.writeSweeps(2)
-  compact()
-  expect(drain(stream)).toEqual([])
   setting.store.writeSweeps()
   compact()
-  while (setting.hub.hasDeferred) setting.hub.sendDeferred(1)
-  const told = drain(stream).flatMap((output) => (output.type === 'events' ? output.events : []))
+  const told = new OutputReader(setting.hub, stream)
+    .drain()
+    .flatMap((output) => (output.type === 'events' ? output.events : []))
   const texts = told.map((bytes) => {
     const reader = new Reader(bytes)
     reader.tag()
@@ -532,20 +531,4 @@ test("a sweep's deletions arrive in order with their values, despite a compactio
   ])
   compact()
   expect(setting.store.compaction()).toBeUndefined()
-})
-
-test('a watcher that cannot be deferred any longer gets the sweep from history', async () => {
-  const setting = new Setting({ deferredBytes: 10 })
-  setting.put()
-  const stream = setting.open({ range: { type: 'all' } })
-  drain(stream)
-  const transaction = setting.store.beginWrite()
-  transaction.sweep({ type: 'all' })
-  transaction.put(keyFromText('b'), Buffer.from('more than is kept'), 0n)
-  setting.hub.onCommit(transaction.end())
-  expect([setting.hub.hasDeferred, setting.hub.hasStarving]).toEqual([false, true])
-  setting.store.writeSweeps()
-  await setting.feed()
-  const told = drain(stream).flatMap((output) => (output.type === 'events' ? output.events : []))
-  expect(told).toHaveLength(2)
 })

@@ -258,7 +258,8 @@ function limitsOf(seed: number): LimitsPlan {
     watch: {
       ...watch,
       gatheringBytes: watch.streamBytes,
-      deferredBytes: draws.pick([100, 64 * 1024 * 1024]),
+      listedBytes: draws.pick([300, 2 * 1024 * 1024]),
+      sliceBytes: draws.pick([1, 128 * 1024]),
     },
   }
 }

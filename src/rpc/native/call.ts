@@ -13,7 +13,7 @@ import {
   type Method,
   type ResponseStream,
 } from '../engine.ts'
-import type { EncodedMessage } from '../message-parts.ts'
+import { isUnfinished, type EncodedMessage } from '../message-parts.ts'
 import type { PoolClaim, PooledCall } from '../pools/response-claims.ts'
 import { COUNTED_RESPONSE_BYTES, type ResponsePool } from '../pools/response-pool.ts'
 import { STATUS, StatusError } from '../status.ts'
@@ -77,6 +77,7 @@ export class Call
   /** Whether the whole request has arrived, although its upload has to wait. */
   #isParked = false
   #isLargeWrite = false
+  #isInMessage = false
   #drainListener: (() => void) | undefined
 
   deadlineMs = 0
@@ -158,6 +159,7 @@ export class Call
       return false
     }
     this.#state.onSent(message)
+    this.#isInMessage = isUnfinished(message)
     return this.#stream.send(message)
   }
 
@@ -175,6 +177,8 @@ export class Call
   fail(error: StatusError): void {
     if (!this.#state.finish(error.code)) return
     this.#release()
+    // A status cannot follow half a message. Clients report this code as UNAVAILABLE.
+    if (this.#isInMessage) return this.#stream.reset(ERROR.REFUSED_STREAM)
     // With a password, Go's client logs in before each stream. If it takes two members in turn,
     // every retry comes here again. After REFUSED_STREAM, gRPC itself retries on the next member.
     const isRefused = error === BUSY && this.#method.kind === 'bidi' && !this.#stream.hasAnswered

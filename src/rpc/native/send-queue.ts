@@ -1,6 +1,6 @@
 /** One stream's messages that are waiting for room, followed by the end of the stream. */
 
-import type { EncodedMessage } from '../message-parts.ts'
+import { MessageSlice, type EncodedMessage } from '../message-parts.ts'
 import type { StatusError } from '../status.ts'
 import type { SendFlow } from './send-flow.ts'
 
@@ -16,6 +16,11 @@ export interface QueueOwner {
   onQueueEmpty(wasFull: boolean): void
   /** Called when everything has been sent and the status is due. `error` is undefined for OK. */
   onQueueEnded(error: StatusError | undefined): void
+}
+
+/** Returns the length of the prefix that must be added to the message. */
+export function prefixOf(message: EncodedMessage, { prefixBytes }: QueueOwner): number {
+  return message instanceof MessageSlice ? 0 : prefixBytes
 }
 
 export class SendQueue {
@@ -40,7 +45,7 @@ export class SendQueue {
   }
 
   push(message: EncodedMessage): void {
-    const bytes = message.length + this.#owner.prefixBytes
+    const bytes = message.length + prefixOf(message, this.#owner)
     this.#messages.push(message)
     this.#queuedBytes += bytes
     this.#flow.onQueued(this, bytes)
@@ -69,12 +74,13 @@ export class SendQueue {
     const message = this.#messages[this.#next]
     if (message === undefined) return false
     const owner = this.#owner
-    const total = message.length + owner.prefixBytes
+    const prefixBytes = prefixOf(message, owner)
+    const total = message.length + prefixBytes
     const start = this.#sentBytes
     const part = this.#flow.takePart(total - start, owner.sendWindow)
     if (part === 0) return false
     owner.sendWindow -= part
-    this.#flow.writer.message(owner.id, message, start, start + part, owner.prefixBytes)
+    this.#flow.writer.message(owner.id, message, start, start + part, prefixBytes)
     this.#queuedBytes -= part
     this.#flow.onDequeued(part)
     this.#sentBytes += part

@@ -15,7 +15,7 @@ import { ERROR, MAX_WINDOW_BYTES, MESSAGE_PREFIX_BYTES, type ErrorCode } from '.
 import { ReceiveWindow } from './receive-window.ts'
 import type { HeaderEncoder } from './response-headers.ts'
 import type { SendFlow } from './send-flow.ts'
-import { SendQueue, type QueueOwner } from './send-queue.ts'
+import { prefixOf, SendQueue, type QueueOwner } from './send-queue.ts'
 import type { ConnectionAccount } from '../../memory/connection-account.ts'
 import { CALL_BYTES } from '../call-state.ts'
 import { forClient } from '../client-boundary.ts'
@@ -234,10 +234,11 @@ export class Stream implements QueueOwner {
       this.#hasSentHeaders = true
       flow.writer.headers(this.id, responseHeaders.headers(), false)
     }
-    const bytes = message.length + this.prefixBytes
+    const prefixBytes = prefixOf(message, this)
+    const bytes = message.length + prefixBytes
     if (this.#queue === undefined && flow.take(bytes, this.sendWindow)) {
       this.sendWindow -= bytes
-      flow.writer.message(this.id, message, 0, bytes, this.prefixBytes)
+      flow.writer.message(this.id, message, 0, bytes, prefixBytes)
       return true
     }
     return this.#enqueue(message)

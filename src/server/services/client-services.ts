@@ -45,6 +45,7 @@ import { QuotaGuard } from './usage/quota-guard.ts'
 import type { QuotaTable } from './usage/quota-table.ts'
 import { UsageService } from './usage/usage-service.ts'
 import { StandbyService } from './standby-service.ts'
+import { ANSWER_BYTES_MAX } from '../reads/record-parts.ts'
 import { WatchService } from './watch/watch-service.ts'
 import type { SlicedReads } from '../reads/sliced-reads.ts'
 import type { KeyMemory } from '../cluster/key-memory.ts'
@@ -224,6 +225,7 @@ function newWatch(
 ): WatchService {
   return new WatchService(watchHub, access, headers, {
     fragmentBytes: options.watchFragmentBytes ?? options.maxRequestBytes + GRPC_OVERHEAD_BYTES,
+    messageBytesMax: ANSWER_BYTES_MAX,
     progressNotifyIntervalMs: options.watchProgressNotifyIntervalMs,
     clock: options.clock,
     random: options.random,

@@ -3,7 +3,6 @@
  * all deletions awaits `finished`.
  */
 
-import type { WatchHub } from '../../mvcc/watch-hub.ts'
 import type { Applier } from '../apply/applier.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import { Job } from '../job.ts'
@@ -13,27 +12,19 @@ import { nextTurnWithRoom } from '../turn.ts'
 const SLICE_KEYS = 200
 /** A slice grows by one key per this many queued entries, so a loaded server keeps up. */
 const ENTRIES_PER_KEY = 50
-/** Deferred revisions sent to watchers per slice: more than can arrive between slices. */
-const SLICE_REVISIONS = 2000
 
 export class Sweeper {
   readonly #applier: Applier
   readonly #state: Pick<StateStore, 'pendingBytes' | 'flushBatch'>
-  readonly #hub: Pick<WatchHub, 'hasDeferred' | 'sendDeferred'> | undefined
   readonly #job = new Job(
     'the cleanup after a large deletion',
     () => this.#run(),
-    () => this.#applier.isSweeping || this.#hub?.hasDeferred === true,
+    () => this.#applier.isSweeping,
   )
 
-  constructor(
-    applier: Applier,
-    state: Pick<StateStore, 'pendingBytes' | 'flushBatch'>,
-    hub?: Pick<WatchHub, 'hasDeferred' | 'sendDeferred'>,
-  ) {
+  constructor(applier: Applier, state: Pick<StateStore, 'pendingBytes' | 'flushBatch'>) {
     this.#applier = applier
     this.#state = state
-    this.#hub = hub
   }
 
   /** Called when entries have been applied. */
@@ -69,6 +60,6 @@ export class Sweeper {
 
   #step(): boolean {
     const keys = SLICE_KEYS + Math.floor(this.#applier.waitingForSweeps / ENTRIES_PER_KEY)
-    return this.#applier.finishSweeps(keys) || this.#hub?.sendDeferred(SLICE_REVISIONS) === true
+    return this.#applier.finishSweeps(keys)
   }
 }

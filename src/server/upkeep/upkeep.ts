@@ -46,7 +46,7 @@ export class Upkeep {
     const { clock, logger, snapshotCount } = options
     this.#watchHub = watchHub
     this.#store = store
-    this.sweeper = new Sweeper(applier, state, watchHub)
+    this.sweeper = new Sweeper(applier, state)
     this.#watchFeeder = new WatchFeeder(watchHub, () => this.sweeper.finished())
     const snapshotter = new Snapshotter(
       applier,
@@ -99,7 +99,7 @@ export class Upkeep {
     await Promise.all([this.compactor.pause(), this.#watchFeeder.pause(), this.#indexSaver.pause()])
     await this.snapshotter.pause()
     await this.sweeper.pause()
-    this.#watchHub.endDeferred()
+    this.#watchHub.stored.pause()
   }
 
   /** Called after a snapshot was installed. */

@@ -4,11 +4,11 @@
  */
 
 import { rangeContains } from '../../../src/base/key-range.ts'
-import type { WatchOutput } from '../../../src/mvcc/watch-output.ts'
 import type { WatchOptions } from '../../../src/mvcc/watcher.ts'
 import { decodeWatchResponse } from '../../../src/codec/generated/etcdserverpb.ts'
 import { decodeKeyValue, type Event } from '../../../src/codec/generated/mvccpb.ts'
 import type { HistoryModel, ModelRecord } from '../../support/comparison/history-model.ts'
+import type { ReadOutput } from './output-reader.ts'
 
 interface SeenEvent {
   readonly revision: number
@@ -39,7 +39,7 @@ export class WatchChecker {
     return this.#seen.length
   }
 
-  on(output: WatchOutput): void {
+  on(output: ReadOutput): void {
     if (output.type === 'created') {
       this.#require(this.#state === 'asked', 'created once, and first')
       this.#state = 'open'
@@ -73,7 +73,7 @@ export class WatchChecker {
     if (this.isOpen) this.#claim(this.#model.current)
   }
 
-  #onEvents(output: Extract<WatchOutput, { type: 'events' }>): void {
+  #onEvents(output: Extract<ReadOutput, { type: 'events' }>): void {
     const bytes = Buffer.concat(output.events)
     const events = decodeWatchResponse(bytes).events.map(seenEvent)
     this.#require(events.length === output.events.length, 'each event is one piece')

@@ -2,6 +2,7 @@
 
 import { Pending } from '../../../src/base/pending.ts'
 import type { CallContext, Method, ResponseStream } from '../../../src/rpc/engine.ts'
+import { MessageJoiner } from '../../support/clients/message-joiner.ts'
 import { MessageParts } from '../../../src/rpc/message-parts.ts'
 import type { RequestStream } from '../../../src/rpc/request-stream.ts'
 import {
@@ -168,8 +169,12 @@ export class TestServer {
     const found = this.#methods.get(pathOf(method))
     if (found?.kind !== 'bidi') throw new Error(`no call of two streams ${method}`)
     // Test clients decode whole buffers.
+    const joiner = new MessageJoiner()
     const joining: ResponseStream<unknown> = {
-      send: (one) => responses.send((one instanceof MessageParts ? one.whole() : one) as Response),
+      send: (one) => {
+        const whole = one instanceof MessageParts ? joiner.add(one) : one
+        return whole === undefined || responses.send(whole as Response)
+      },
       onDrain: (listener) => responses.onDrain(listener),
       end: () => responses.end(),
       fail: (error) => responses.fail(error),

@@ -36,12 +36,18 @@ export class KeyWatch {
     })
   }
 
-  /** Resolves with events or a 'compacted' output, or with undefined once closed. */
+  /**
+   * Resolves with events or a 'compacted' output, or with undefined once closed. Of a 'stored'
+   * output, only the revision may be used.
+   */
   async next(): Promise<WatchOutput | undefined> {
     while (!this.#isClosed) {
       const output = this.#stream.take()
       if (output === undefined) await new Promise<void>((resolve) => (this.#wake = resolve))
-      else if (output.type !== 'created') return output
+      else if (output.type !== 'created') {
+        this.#stream.discard(output)
+        return output
+      }
     }
     return undefined
   }

@@ -112,6 +112,7 @@ export class LeaderObservation {
     try {
       for (;;) {
         const output = await watch.next()
+        if (output?.type === 'stored') return output.revision
         if (output?.type !== 'events') return undefined
         for (const { revision, put } of changesOf(output.events)) {
           if (put === undefined || options.only === 'puts') return revision

@@ -8,7 +8,9 @@
 
 import { keyRange, rangeEnd, rangeStart } from '../../../base/key-range.ts'
 import { EMPTY_KEY, ZERO_KEY, type Key } from '../../../base/key.ts'
+import type { Clock } from '../../../base/ports.ts'
 import type { KeyWatch } from '../../../codec/generated/settingspb.ts'
+import type { SharedEvents } from '../../../mvcc/shared-events.ts'
 import type { WatchHub } from '../../../mvcc/watch-hub.ts'
 import type { WatchStream } from '../../../mvcc/watch-stream.ts'
 import {
@@ -27,6 +29,8 @@ import { BUSY } from '../../../rpc/memory-errors.ts'
 import type { ClientCall } from '../../caller.ts'
 import type { ErrorName } from '../../errors.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
+import { nextTurn } from '../../turn.ts'
+import type { StoredResponse } from './stored-response.ts'
 import type { WatchResponses } from './watch-response.ts'
 import { guardMethods } from '../../../rpc/client-boundary.ts'
 
@@ -41,6 +45,17 @@ const SHARED_QUEUE_BYTES = 4 * 1024
  */
 const QUEUES_PER_FLUSH = 3
 
+/** A flush yields once it has read events from the store for this long. */
+const READING_MS = 1
+
+/**
+ * Clients resume their watches after this code, and learn then if a revision has been compacted.
+ */
+const EVENTS_LOST = new StatusError(
+  STATUS.UNAVAILABLE,
+  'etcdserver: the history changed while a large revision was being sent; watch again',
+)
+
 /** A client that sends the metadata `quorate-gather` gets its output this late, in fewer writes. */
 const GATHER_MS = 100
 /** Quorate's own watchers name themselves, so that nobody takes them for users of a key. */
@@ -50,12 +65,15 @@ export interface WatchCallParts {
   readonly hub: WatchHub
   readonly responses: WatchResponses
   readonly access: KeyAccess
+  readonly clock: Clock
   /** The call has output, and needs a `flush` in this turn or soon after. */
   readonly onOutput: (call: WatchCall) => void
   /** The client reads again, so the call needs a `flush`, at once if possible. */
   readonly onDrained: (call: WatchCall) => void
   /** Called when the first watch with progress notifications is created. */
   readonly onProgressWanted: (call: WatchCall) => void
+  /** The call cannot go on, and must end with this error. */
+  readonly onFailed: (call: WatchCall, error: StatusError) => void
   readonly onSentEvents: (count: number) => void
 }
 
@@ -74,8 +92,12 @@ export class WatchCall {
   readonly #client: ClientCall
   /** Permissions have changed since the watches were last checked. */
   #isStale = false
-  /** Watches canceled for lack of permission. Their queued events are dropped. */
-  readonly #revoked = new Set<bigint>()
+  /** Watches that this call has canceled, with their last outputs. Earlier events are dropped. */
+  readonly #revoked = new Map<bigint, 'revoked' | 'compacted'>()
+  /** The large revision that is being sent. No other output may come between its slices. */
+  #stored: StoredResponse | undefined
+  /** When this flush first read from the store. */
+  #readingSinceMs: number | undefined
 
   constructor(
     parts: WatchCallParts,
@@ -129,6 +151,7 @@ export class WatchCall {
   /** Whether the next output is a revision that is large enough for the streams to share it. */
   get isNextLarge(): boolean {
     const output = this.stream.nextOutput
+    if (this.#stored !== undefined || output?.type === 'stored') return true
     return output?.type === 'events' && output.shared !== undefined
   }
 
@@ -146,7 +169,7 @@ export class WatchCall {
       key: rangeStart(range),
       rangeEnd: range.type === 'point' ? EMPTY_KEY : (rangeEnd(range) ?? ZERO_KEY),
       // The change may be in the engine's buffer, behind responses that the client does not read.
-      isCurrent: isCurrent && !this.#isBlocked,
+      isCurrent: isCurrent && !this.#isBlocked && this.#stored === undefined,
     }))
   }
 
@@ -159,6 +182,8 @@ export class WatchCall {
   /** Sends queued output until the client applies backpressure, or asks for another flush. */
   flush(): void {
     if (this.#isStale && !this.#isClosed) this.#revoke()
+    this.#readingSinceMs = undefined
+    if (this.#stored !== undefined && !this.#isBlocked) return this.#continueStored(this.#stored)
     for (let queues = 0; queues < QUEUES_PER_FLUSH; queues++) {
       for (let left = this.stream.outputCount; left > 0 && !this.#isBlocked; left--)
         this.#sendNext()
@@ -170,6 +195,7 @@ export class WatchCall {
   close(): void {
     this.#isClosed = true
     clearTimeout(this.#gathering)
+    this.#endStored()
     this.stream.close()
   }
 
@@ -181,14 +207,12 @@ export class WatchCall {
 
   /** The engine and the kernel copy the events for each stream, so even sending them needs room. */
   #maySend(): boolean {
-    return (
-      this.stream.nextOutput?.type !== 'events' || this.#client.account?.hasRoomToFinish() !== false
-    )
+    const hasEvents = this.#stored !== undefined || this.stream.nextOutput?.type === 'events'
+    return !hasEvents || this.#client.account?.hasRoomToFinish() !== false
   }
 
   #awaitMemory(): void {
-    this.#isBlocked = true
-    this.#requests.pause()
+    this.#pause()
     this.#client.account?.retry(() => {
       if (!this.#maySend()) return false
       // A whole fleet may resume in one tick, so each call waits for its slice.
@@ -201,42 +225,108 @@ export class WatchCall {
     if (!this.#maySend()) return this.#awaitMemory()
     let output = this.stream.take()
     if (output === undefined) return
-    if (output.type === 'revoked') this.#revoked.delete(output.watchId)
-    else if (this.#isRevoked(output)) {
-      // The other watches get their progress after the cancellations.
-      if (output.type === 'progress' && output.watchId === undefined) this.stream.requestProgress()
-      return
+    if (this.#isRevoked(output)) return this.#skip(output)
+    if (output.type === 'revoked' || output.type === 'compacted') this.#onEnded(output)
+    if (output.type === 'stored') {
+      this.#stored = this.#parts.responses.open(
+        output,
+        this.#headerRevision(output),
+        this.#client.sliceSize,
+      )
+      return this.#sendStored(this.#stored)
     }
+    const shared = output.type === 'events' ? output.shared : undefined
     if (output.type === 'events') {
-      this.#parts.onSentEvents(output.events.length)
-      if (output.shared !== undefined) this.#client.account?.governor.onSharedSent(output.bytes)
-      // A backup measures its lag by the header, so it gets the current revision, as from etcd.
-      // Other clients get that of the last event, because some of them resume from the header.
-      if (this.#gathers) output = { ...output, revision: this.#parts.hub.revision }
+      this.#onSent(output.events.length, shared)
+      if (this.#gathers) output = { ...output, revision: this.#headerRevision(output) }
     }
     let hasRoom = true
     for (const message of this.#parts.responses.encode(output)) hasRoom = this.#engine.send(message)
-    if (!hasRoom) this.#block(output)
+    if (!hasRoom) this.#block(shared)
+  }
+
+  /** It always ends blocked, because only `#unblock` reads requests again. */
+  #continueStored(response: StoredResponse): void {
+    this.#sendStored(response)
+    if (!this.#isBlocked) this.#yield()
+  }
+
+  /** Sends at most one slice, so that the streams which share the slices stay close together. */
+  #sendStored(response: StoredResponse): void {
+    if (!this.#maySend()) return this.#awaitMemory()
+    const { clock } = this.#parts
+    this.#readingSinceMs ??= clock.nowMs()
+    const step = response.step()
+    if (step.type === 'lost') return this.#parts.onFailed(this, EVENTS_LOST)
+    if (step.type === 'unfinished') return this.#yield(step.disk)
+    if (step.type === 'too-long') this.#giveUp(response)
+    if (step.type === 'send') this.#onSent(step.slice.count, step.slice.shared)
+    if (step.type === 'send' && !this.#engine.send(step.message)) this.#block(step.slice.shared)
+    if (step.type !== 'send' || step.slice.rest === undefined) this.#endStored()
+    const isLate = clock.nowMs() - this.#readingSinceMs >= READING_MS
+    if (!this.#isBlocked && (this.#stored !== undefined || isLate)) this.#yield()
+  }
+
+  #endStored(): void {
+    this.#stored?.close()
+    this.#stored = undefined
+  }
+
+  #giveUp({ output: { watchId, revision } }: StoredResponse): void {
+    if (this.stream.giveUp(watchId, revision)) this.#revoked.set(watchId, 'compacted')
+    else this.#parts.onFailed(this, EVENTS_LOST)
+  }
+
+  #onEnded({ type, watchId }: { readonly type: string; readonly watchId: bigint }): void {
+    if (this.#revoked.get(watchId) === type) this.#revoked.delete(watchId)
+  }
+
+  /**
+   * A backup measures its lag by the header, so it gets the current revision, as from etcd. Other
+   * clients get that of the last event, because some of them resume from the header.
+   */
+  #headerRevision(output: { readonly revision: number }): number {
+    return this.#gathers ? this.#parts.hub.revision : output.revision
+  }
+
+  #onSent(count: number, shared: SharedEvents | undefined): void {
+    this.#parts.onSentEvents(count)
+    if (shared !== undefined) this.#client.account?.governor.onSharedSent(shared.bytes)
+  }
+
+  #skip(output: WatchOutput): void {
+    this.stream.discard(output)
+    // The other watches get their progress after the cancellations.
+    if (output.type === 'progress' && output.watchId === undefined) this.stream.requestProgress()
   }
 
   #revoke(): void {
     this.#isStale = false
     const { access } = this.#parts
     const revoked = this.stream.revoke((range) => access.mayStillRead(range, this.#client))
-    for (const id of revoked) this.#revoked.add(id)
+    for (const id of revoked) this.#revoked.set(id, 'revoked')
   }
 
   /** Includes progress, which would tell the client to resume after the dropped events. */
   #isRevoked(output: WatchOutput): boolean {
     if (this.#revoked.size === 0) return false
-    if (output.type !== 'events' && output.type !== 'progress') return false
+    if (output.type !== 'events' && output.type !== 'stored' && output.type !== 'progress')
+      return false
     return output.watchId === undefined || this.#revoked.has(output.watchId)
   }
 
-  #block(last: WatchOutput): void {
-    this.#isBlocked = true
-    const shared = last.type === 'events' ? last.shared : undefined
+  #block(shared: SharedEvents | undefined): void {
+    this.#pause()
     this.stream.hold(shared === undefined ? ENGINE_QUEUE_BYTES : SHARED_QUEUE_BYTES, shared)
+  }
+
+  #yield(until = nextTurn()): void {
+    this.#pause()
+    void until.then(() => this.#unblock(this.#parts.onOutput))
+  }
+
+  #pause(): void {
+    this.#isBlocked = true
     this.#requests.pause()
   }
 
@@ -244,7 +334,8 @@ export class WatchCall {
     if (this.#isClosed) return
     this.#isBlocked = false
     this.stream.hold(0)
-    this.#requests.resume()
+    // A request adds output, which could not leave the queue.
+    if (this.#stored === undefined) this.#requests.resume()
     flush(this)
   }
 

@@ -10,10 +10,17 @@ import {
   type WatchResponseInput,
 } from '../../../codec/generated/etcdserverpb.ts'
 import { joinEvents } from '../../../mvcc/watch-event.ts'
-import type { EventsOutput, WatchOutput, WatchRejection } from '../../../mvcc/watch-output.ts'
+import type { SliceSize, StoredEventTable } from '../../../mvcc/stored-events.ts'
+import type {
+  EventsOutput,
+  StoredOutput,
+  WatchOutput,
+  WatchRejection,
+} from '../../../mvcc/watch-output.ts'
 import { SharedMessage, type EncodedMessage } from '../../../rpc/message-parts.ts'
 import { errorText, goErrorText } from '../../errors.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
+import { StoredResponse } from './stored-response.ts'
 
 /** Holds the responses of one stream's flush for the next stream. */
 const CACHE_BYTES = 1024 * 1024
@@ -28,6 +35,13 @@ const REASONS: Readonly<Record<WatchRejection, string>> = {
   'user-empty': goErrorText('user-empty'),
   'auth-old-revision': goErrorText('auth-old-revision'),
   'invalid-auth-token': goErrorText('invalid-auth-token'),
+}
+
+export interface ResponseSizes {
+  /** The size at which responses are split, for watches that allow fragments. */
+  readonly fragmentBytes: number
+  /** The longest message that gRPC can carry. */
+  readonly messageBytesMax: number
 }
 
 interface Encoded {
@@ -45,21 +59,29 @@ interface Piece {
 
 export class WatchResponses {
   readonly #headers: ResponseHeaders
-  readonly #fragmentBytes: number
+  readonly #stored: StoredEventTable
+  readonly #sizes: ResponseSizes
   /**
    * The last response for each revision. Streams with identical watches get identical responses.
    */
   #cache = new Map<number, Encoded>()
   #cachedBytes = 0
 
-  /** If a watch allows fragments, responses are split between events at `fragmentBytes`. */
-  constructor(headers: ResponseHeaders, fragmentBytes: number) {
+  constructor(headers: ResponseHeaders, stored: StoredEventTable, sizes: ResponseSizes) {
     this.#headers = headers
-    this.#fragmentBytes = fragmentBytes
+    this.#stored = stored
+    this.#sizes = sizes
+  }
+
+  /** `revision` is the one in the response's header. */
+  open(output: StoredOutput, revision: number, sizeOf: SliceSize = lengthOf): StoredResponse {
+    const header = this.#headers.at(revision)
+    const bytesMax = this.#sizes.messageBytesMax
+    return new StoredResponse(this.#stored, output, { header, sizeOf, bytesMax })
   }
 
   /** Returns one message for an output, or several if its events are fragmented. */
-  encode(output: WatchOutput): readonly EncodedMessage[] {
+  encode(output: Exclude<WatchOutput, StoredOutput>): readonly EncodedMessage[] {
     if (output.type !== 'events') return [encodeWatchResponse(this.#control(output))]
     if (output.shared === undefined) return this.#copy(output)
     const body = output.shared.joined
@@ -76,7 +98,7 @@ export class WatchResponses {
     this.#cachedBytes = 0
   }
 
-  #control(output: Exclude<WatchOutput, EventsOutput>): WatchResponseInput {
+  #control(output: Exclude<WatchOutput, EventsOutput | StoredOutput>): WatchResponseInput {
     switch (output.type) {
       case 'created': {
         const { watchId, revision } = output
@@ -127,11 +149,12 @@ export class WatchResponses {
   /** Splits as etcd does: each piece gets as many events as fit, and at least one. */
   #cut({ revision, watchId, events, fragment }: EventsOutput, bodyBytes: number): Piece[] {
     const last = { header: this.#headers.at(revision), watchId }
+    const { fragmentBytes } = this.#sizes
     const pieces: Piece[] = []
     let start = 0
-    if (fragment && sizeOfWatchResponse(last) + bodyBytes >= this.#fragmentBytes) {
+    if (fragment && sizeOfWatchResponse(last) + bodyBytes >= fragmentBytes) {
       const head = { ...last, fragment: true }
-      const room = this.#fragmentBytes - sizeOfWatchResponse(head)
+      const room = fragmentBytes - sizeOfWatchResponse(head)
       let end = 0
       for (const { length } of events) {
         if (end > start && end - start + length >= room) {
@@ -144,6 +167,10 @@ export class WatchResponses {
     pieces.push({ head: last, start, end: bodyBytes })
     return pieces
   }
+}
+
+function lengthOf({ length }: Uint8Array): number {
+  return length
 }
 
 function isAlike(a: EventsOutput, b: EventsOutput): boolean {

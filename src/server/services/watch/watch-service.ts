@@ -8,11 +8,12 @@ import { atCallbackEnd } from '../../../rpc/callback-end.ts'
 import type { ResponseStream } from '../../../rpc/engine.ts'
 import { wholeOf, type EncodedMessage } from '../../../rpc/message-parts.ts'
 import type { RequestStream } from '../../../rpc/request-stream.ts'
+import type { StatusError } from '../../../rpc/status.ts'
 import { etcdError } from '../../errors.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import { WatchCall, type WatchCallParts } from './watch-call.ts'
-import { WatchResponses } from './watch-response.ts'
+import { WatchResponses, type ResponseSizes } from './watch-response.ts'
 import type { ClientCall } from '../../caller.ts'
 import { bidi, type ServiceMethod } from '../rpc.ts'
 import { WatchService as Rpc } from '../../../codec/generated/etcdserverpb.ts'
@@ -26,9 +27,7 @@ const FLUSH_BATCH = 16
 /** Jitter as a fraction of the interval, so that notifications do not all fire together. */
 const PROGRESS_JITTER = 0.1
 
-export interface WatchServiceOptions {
-  /** The size at which responses are split, for watches that allow fragments. */
-  readonly fragmentBytes: number
+export interface WatchServiceOptions extends ResponseSizes {
   readonly progressNotifyIntervalMs: number
   readonly clock: Clock
   readonly random: Random
@@ -61,11 +60,13 @@ export class WatchService {
     this.#parts = {
       hub,
       access,
-      responses: new WatchResponses(headers, options.fragmentBytes),
+      responses: new WatchResponses(headers, hub.stored, options),
+      clock: options.clock,
       onOutput: (call) => this.#plan(call),
       // A socket can drain many times in one turn, so its call lines up if many others wait.
       onDrained: (call) => (this.#dirtyCount > FLUSH_BATCH ? this.#plan(call) : call.flush()),
       onProgressWanted: (call) => this.#startProgress(call),
+      onFailed: (call, error) => this.#fail(call, error),
       onSentEvents: (count) => (this.sentEvents += count),
     }
   }
@@ -122,9 +123,13 @@ export class WatchService {
   #end(calls: Iterable<WatchCall>): void {
     for (const call of calls) {
       call.flush()
-      call.fail(etcdError('stopped'))
-      this.#forget(call)
+      this.#fail(call, etcdError('stopped'))
     }
+  }
+
+  #fail(call: WatchCall, error: StatusError): void {
+    call.fail(error)
+    this.#forget(call)
   }
 
   #forget(call: WatchCall): void {

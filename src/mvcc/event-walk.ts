@@ -1,0 +1,147 @@
+/**
+ * Reads one watcher's events of a large revision from the store, a slice at a time. The key index
+ * has every change, so a deletion needs no record, and no sweep has to finish first. The caller
+ * pins the revision, and the one before it for previous values.
+ */
+
+import { commonKeys, type KeyRange } from '../base/key-range.ts'
+import { EMPTY_KEY, type Key } from '../base/key.ts'
+import { eventSize, type EventFields } from './event-encoding.ts'
+import { countUpTo, entryAt, versionAt, type KeyIndex } from './key-index.ts'
+import { encodeDeletion } from './kv.ts'
+import { FIRST_ROUND_RECORDS, prefetchRound } from './record-reader.ts'
+import type { ChangeRun } from './revision-outline.ts'
+import type { Revision } from './revision.ts'
+import type { Store } from './store.ts'
+
+/** A slice visits at most this many keys, which takes about a millisecond. */
+const SLICE_KEYS = 1024
+const SEARCH_KEYS = 64
+
+/** The events that a watcher wants. */
+export interface EventFilter {
+  readonly range: KeyRange
+  readonly withoutPuts: boolean
+  readonly withoutDeletes: boolean
+  readonly withPrevious: boolean
+}
+
+export interface EventQuery extends EventFilter {
+  readonly revision: number
+  readonly outline: readonly ChangeRun[]
+}
+
+/** The index of a run, and the next key to visit in it. */
+export interface WalkPosition {
+  readonly run: number
+  readonly key: Key
+}
+
+export const WALK_START: WalkPosition = { run: 0, key: EMPTY_KEY }
+
+export interface WalkedEvents {
+  readonly events: readonly EventFields[]
+  readonly bytes: number
+  /** The position of the next event. Undefined after the last one. */
+  readonly rest: WalkPosition | undefined
+}
+
+interface FoundChange extends WalkPosition {
+  /** Undefined for a deletion. */
+  readonly put: Revision | undefined
+  readonly previous: Revision | undefined
+  /** Whether it has records that have not been prefetched. */
+  mayBeCold: boolean
+}
+
+export class EventWalk {
+  readonly #store: Store
+  readonly #query: EventQuery
+  readonly #sliceBytes: number
+  readonly #found: FoundChange[] = []
+  /** Where the search continues. It is undefined after the last run. */
+  #position: WalkPosition | undefined
+
+  constructor(store: Store, query: EventQuery, sliceBytes: number, position: WalkPosition) {
+    this.#store = store
+    this.#query = query
+    this.#sliceBytes = sliceBytes
+    this.#position = position
+  }
+
+  /** Whether the next `read` needs a `prefetch` first. */
+  get isCold(): boolean {
+    return this.#store.isDiskSlow && this.#found[0]?.mayBeCold === true
+  }
+
+  async prefetch(): Promise<void> {
+    const changes = this.#found.slice(0, FIRST_ROUND_RECORDS)
+    const records = changes.flatMap(({ put, previous }) => [put ?? [], previous ?? []].flat())
+    await prefetchRound(this.#store, records)
+    for (const change of changes) change.mayBeCold = false
+  }
+
+  /**
+   * Returns the next slice, or undefined if that needs another call. The search stays one change
+   * ahead, so that a slice knows whether it is the last. Only a walk without events has an empty
+   * one.
+   */
+  read(): WalkedEvents | undefined {
+    const events: EventFields[] = []
+    let bytes = 0
+    let visited = 0
+    while (bytes < this.#sliceBytes && visited < SLICE_KEYS) {
+      if (this.#found.length < 2 && this.#position !== undefined) {
+        visited += this.#search(this.#position)
+        continue
+      }
+      if (this.#found.length === 0 || this.isCold) break
+      const event = this.#eventOf(this.#found.shift()!)
+      events.push(event)
+      bytes += eventSize(event)
+    }
+    const isOver = this.#found.length === 0 && this.#position === undefined
+    return isOver || events.length > 0 ? { events, bytes, rest: this.#found[0] } : undefined
+  }
+
+  /** Visits some keys of one run. Returns the work done, counted in keys. */
+  #search({ run, key }: WalkPosition): number {
+    const { outline, range, revision } = this.#query
+    const [start, end] = commonKeys(outline[run]!.range, range)
+    let visited = 1
+    this.#position = run + 1 < outline.length ? { run: run + 1, key: EMPTY_KEY } : undefined
+    this.#store.index.ascendChanged(key > start ? key : start, end, revision - 1, (next, index) => {
+      if (visited++ > SEARCH_KEYS) {
+        this.#position = { run, key: next }
+        return false
+      }
+      this.#visit(run, next, index)
+      return true
+    })
+    return visited
+  }
+
+  /** A transaction may change a key twice, but not within one run. */
+  #visit(run: number, key: Key, index: KeyIndex): void {
+    const { outline, revision, withoutPuts, withoutDeletes, withPrevious } = this.#query
+    const { firstSub, endSub } = outline[run]!
+    for (let at = countUpTo(index, revision) - 1; at >= 0; at--) {
+      const { main, sub, version, created } = entryAt(index, at)
+      if (main < revision || sub < firstSub) return
+      if (sub >= endSub || (version === 0 ? withoutDeletes : withoutPuts)) continue
+      const put = version === 0 ? undefined : { main, sub }
+      const hasPrevious = withPrevious && created !== revision
+      const previous = hasPrevious ? versionAt(index, key, revision - 1)?.modRevision : undefined
+      this.#found.push({ run, key, put, previous, mayBeCold: (put ?? previous) !== undefined })
+    }
+  }
+
+  #eventOf({ key, put, previous }: FoundChange): EventFields {
+    const store = this.#store
+    return {
+      type: put === undefined ? 'delete' : 'put',
+      record: put === undefined ? encodeDeletion(key, this.#query.revision) : store.recordOnce(put),
+      previous: previous && store.recordOnce(previous),
+    }
+  }
+}
