@@ -69,7 +69,12 @@ export function writeYaml(entries: readonly FileEntry[]): string {
       ? (toText(node) ?? toArray(node))
       : new Map([...node].map(([name, value]) => [dumpable(name), dumpable(value)]))
   const options = { schema: SCHEMA, lineWidth: -1, noRefs: true, transform: quoteOddNames }
-  return yaml.dump(dumpable(nested(entries)), options)
+  try {
+    return yaml.dump(dumpable(nested(entries)), { ...options, maxOutputLength: BYTES_MAX })
+  } catch (error) {
+    const isLong = error instanceof yaml.YAMLException && error.reason.includes('maxOutputLength')
+    throw isLong ? tooLarge() : error
+  }
 }
 
 function quoteOddNames(documents: yaml.Document[]): void {
@@ -131,15 +136,10 @@ function placeOf(text: string, start: number, end: number): keyof typeof IN_YAML
 
 /** The events' offsets refer to the returned text. */
 function eventsOf(source: string): { text: string; events: readonly yaml.Event[] } {
-  // The parser holds all its events at once, and each needs one of these characters.
-  let separators = 0
-  for (const separator = /[\n,:[{]|- /g; separator.test(source);) {
-    if (++separators > NODES_MAX) throw tooLarge()
-  }
   try {
     return withLenientBrackets(source, (text) => ({
       text,
-      events: yaml.parseEvents(text, { maxDepth: 2 * DEPTH_MAX }),
+      events: yaml.parseEvents(text, { maxDepth: countingDepthLimit() }),
     }))
   } catch (error) {
     if (!(error instanceof yaml.YAMLException)) throw error
@@ -147,4 +147,17 @@ function eventsOf(source: string): { text: string; events: readonly yaml.Event[]
     if (mark) refusePlaceholder(mark.buffer, mark.position, mark.line + 1)
     throw new FileError(withOddSpaceHint(reason, source), mark && mark.line + 1)
   }
+}
+
+/**
+ * The parser holds all its events at once, and has no limit for their number. But it reads its
+ * depth limit once or twice for each node, so this limit counts the nodes when it is read.
+ */
+function countingDepthLimit(): number {
+  let reads = 0
+  const valueOf = (): number => {
+    if (++reads > 2 * NODES_MAX) throw tooLarge()
+    return 2 * DEPTH_MAX
+  }
+  return { valueOf, toString: () => String(2 * DEPTH_MAX) } as unknown as number
 }

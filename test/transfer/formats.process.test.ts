@@ -39,6 +39,28 @@ function folders(key: fc.Arbitrary<Bytes>, value: fc.Arbitrary<Bytes>): fc.Arbit
     .map((entries) => entries.toSorted((a, b) => (a.key < b.key ? -1 : 1)))
 }
 
+describe('near the limit of 64 MiB', () => {
+  /** Its punctuation must not count toward the limit on a file's parts. */
+  const value = fromText('[1,2],'.repeat(1666))
+  const folderOf = (length: number): FileEntry[] =>
+    Array.from({ length }, (_, n) => ({ key: fromText(`k${10_000 + n}`), value }))
+
+  test.each(['yaml', 'json', 'properties', 'env'] as const)(
+    '%s holds 6,500 values of 10 kB',
+    (format) => {
+      expect(writeKeys(folderOf(6500), format).length).toBeGreaterThan(6500 * value.length)
+    },
+  )
+
+  test('a larger export names the limit', () => {
+    expect(() => writeKeys(folderOf(7000), 'yaml')).toThrow('the limit is 64 MiB')
+  })
+
+  test('the YAML parser stops at too many parts, before it reaches the end', () => {
+    expect(() => read('yaml', `a: [${'1,'.repeat(17_000_000)}`)).toThrow('a million keys')
+  })
+})
+
 describe('an export reads back as the same keys', () => {
   test.each([
     ['yaml', folders(anyBytes, anyBytes)],
