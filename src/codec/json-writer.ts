@@ -34,14 +34,8 @@ export function jsonOf(type: JsonMessage, bytes: Uint8Array): string {
 }
 
 /** Like `jsonOf`, in pieces, so that the caller can yield between them. */
-export function* jsonPieces(type: JsonMessage, bytes: Uint8Array): Generator<string, void> {
-  const message = new MessageText(type, new Reader(bytes))
-  while (message.readField()) {
-    if (message.text.length < PIECE_LENGTH) continue
-    yield message.text
-    message.text = ''
-  }
-  yield message.text
+export function jsonPieces(type: JsonMessage, bytes: Uint8Array): Generator<string, void> {
+  return new MessageText(type, new Reader(bytes)).pieces()
 }
 
 class MessageText {
@@ -60,6 +54,39 @@ class MessageText {
   whole(): string {
     while (this.readField());
     return this.text
+  }
+
+  *pieces(): Generator<string, void> {
+    do {
+      yield* this.#longMessages()
+      if (this.text.length >= PIECE_LENGTH) yield this.#take()
+    } while (this.readField())
+    yield this.text
+  }
+
+  /** Converts the next fields in pieces of their own, as long as they are long messages. */
+  *#longMessages(): Generator<string, void> {
+    const reader = this.#reader
+    while (reader.end - reader.pos > PIECE_LENGTH) {
+      const start = reader.pos
+      const field = this.#type.byId[reader.tag() >>> 3]
+      const isLong = field?.message !== undefined && reader.view().length > PIECE_LENGTH
+      reader.pos = start
+      if (!isLong) return
+      if (field.isRepeated) this.#beginElement(field)
+      else this.#beginValue(field)
+      yield this.#take()
+      reader.tag()
+      const outer = reader.enter()
+      yield* new MessageText(field.message!, reader).pieces()
+      reader.leave(outer)
+    }
+  }
+
+  #take(): string {
+    const { text } = this
+    this.text = ''
+    return text
   }
 
   /** Returns false at the end of the message. */
@@ -82,8 +109,13 @@ class MessageText {
   #addValue(field: JsonField): void {
     const value = valueOf(field, this.#reader)
     if (value === '' || (field.oneof === undefined && isDefault(field, value))) return
+    this.#beginValue(field)
+    this.text += value
+  }
+
+  #beginValue({ label }: JsonField): void {
     this.#endList()
-    this.text += this.#isEmpty ? field.label + value : `,${field.label}${value}`
+    this.text += this.#isEmpty ? label : `,${label}`
     this.#isEmpty = false
   }
 
@@ -95,14 +127,17 @@ class MessageText {
   }
 
   #addElement(field: JsonField): void {
-    const value = valueOf(field, this.#reader)
+    this.#beginElement(field)
+    this.text += valueOf(field, this.#reader)
+  }
+
+  #beginElement(field: JsonField): void {
     if (this.#list === field) {
-      this.text += `,${value}`
+      this.text += ','
       return
     }
-    this.#endList()
-    this.text += `${this.#isEmpty ? '' : ','}${field.label}[${value}`
-    this.#isEmpty = false
+    this.#beginValue(field)
+    this.text += '['
     this.#list = field
   }
 

@@ -45,6 +45,8 @@ export class GatewayContext implements CallContext {
   /** Set for a unary read. */
   reserve?: (bytes: number, expectedBytes: number) => void
   hasReserved = false
+  /** The records, and their encoding. */
+  readonly copies = 2
   /** Set for a stream. */
   sliceSize: CallContext['sliceSize']
 

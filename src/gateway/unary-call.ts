@@ -32,8 +32,6 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall, BodyList
   readonly #pool: ResponsePool
   #claim: PoolClaim | undefined
   #body: RequestBody | undefined
-  /** The records, and their encoding. */
-  readonly copies = 2
   /** Runs the handler; set for calls that may have to wait for room in the pool. */
   #runHandler: (() => void) | undefined
 
@@ -53,6 +51,10 @@ export class UnaryCall implements PendingListener<unknown>, PooledCall, BodyList
 
   get account(): ConnectionAccount {
     return this.#context.account
+  }
+
+  get copies(): number {
+    return this.#context.copies
   }
 
   run(request: HttpRequest, body: HttpBody, limits: BodyLimits): void {

@@ -184,6 +184,17 @@ export function versionAt(index: KeyIndex, key: Key, revision: number): KeyVersi
   return { key, modRevision, createRevision, version: versionOf(older, at) }
 }
 
+/** Returns the version that was live just before the change `next`. */
+export function versionBefore(index: KeyIndex, key: Key, next: Revision): KeyVersion | undefined {
+  for (let at = countUpTo(index, next.main) - 1; at >= 0; at--) {
+    const { main, sub, version, created } = entryAt(index, at)
+    if (main === next.main && sub >= next.sub) continue
+    if (version === TOMBSTONE) break
+    return { key, modRevision: { main, sub }, createRevision: created, version }
+  }
+  return undefined
+}
+
 export function isLiveAt(index: KeyIndex, revision: number): boolean {
   if (typeof index === 'number') return index <= revision
   if (index.main <= revision) return index.version !== TOMBSTONE

@@ -32,7 +32,6 @@ export class Sweep {
   readonly keys: SweptKeys
   /** The number of keys deleted. */
   readonly count: number
-  readonly #index: TreeIndex
   readonly #walk: VersionWalk
   readonly #sub: number
   #written: number
@@ -42,9 +41,8 @@ export class Sweep {
     this.changesBefore = place.changesBefore
     this.keys = keys
     this.count = count
-    this.#index = index
     this.#sub = place.sub
-    this.#walk = this.previousVersions()
+    this.#walk = keys.versions(index, place.revision - 1)
     this.#written = 0
   }
 
@@ -54,11 +52,6 @@ export class Sweep {
 
   get isWritten(): boolean {
     return this.unwrittenCount === 0
-  }
-
-  /** Iterates over the versions that the sweep deleted. */
-  previousVersions(): VersionWalk {
-    return this.keys.versions(this.#index, this.revision - 1)
   }
 
   /** Writes the tombstones of the next `max` keys and returns their changes. */

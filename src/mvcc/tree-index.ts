@@ -18,6 +18,7 @@ import {
   isLiveAt,
   newestMain,
   versionAt,
+  versionBefore,
   withPut,
   withTombstone,
   type DropRevision,
@@ -25,6 +26,7 @@ import {
   type KeyIndex,
   type KeyVersion,
 } from './key-index.ts'
+import type { Revision } from './revision.ts'
 
 const SHARED_KEY_BYTES_MIN = 32
 
@@ -152,6 +154,19 @@ export class TreeIndex {
       return found.length < max
     }
     this.#keys.ascend(start, end, visit, revision)
+    return found
+  }
+
+  /** Like `versionsAt`, for the state just before the change `next`. */
+  versionsBefore(start: Key, end: Key | undefined, next: Revision, max: number): KeyVersion[] {
+    const found: KeyVersion[] = []
+    if (end !== undefined && end <= start) return found
+    const visit = (key: Key, index: KeyIndex): boolean => {
+      const version = versionBefore(index, key, next)
+      if (version !== undefined) found.push(version)
+      return found.length < max
+    }
+    this.#keys.ascend(start, end, visit, next.main - 1)
     return found
   }
 

@@ -59,12 +59,21 @@ export class WriteTransaction {
     return this.hasWritten ? this.revision : this.revision - 1
   }
 
+  get nextSub(): number {
+    return this.#changes.length + this.#sweptCount
+  }
+
+  /** The changes that are held as objects. A sweep's are not. */
+  get changeCount(): number {
+    return this.#changes.length
+  }
+
   /** Copies `value` into the record. A lease of 0n attaches none. */
   put(key: Key, value: Uint8Array, lease: bigint): void {
     this.#checkOpen()
     assert(key.length > 0, 'a stored key is not empty')
     const main = this.revision
-    const sub = this.#nextSub
+    const sub = this.nextSub
     const previous = this.#index.put(key, main, sub)
     const createRevision = previous === undefined ? main : previous.createRevision
     const version = previous === undefined ? 1 : previous.version + 1
@@ -89,7 +98,15 @@ export class WriteTransaction {
   /** False if this transaction has put a key in the range, or has called `sweepKeys`. */
   canSweep(range: KeyRange): boolean {
     if (this.#sweptRanges.length < this.#sweeps.length) return false
-    return !this.#changes.some(({ type, key }) => type === 'put' && rangeContains(range, key))
+    return this.putKeysIn(range).length === 0
+  }
+
+  /** Returns the keys in the range that this transaction has put, in key order. */
+  putKeysIn(range: KeyRange): Key[] {
+    const puts = this.#changes.filter(
+      ({ type, key }) => type === 'put' && rangeContains(range, key),
+    )
+    return puts.map(({ key }) => key).sort()
   }
 
   /** Like `deleteRange`, but writes the records later. Returns undefined if no key was live. */
@@ -97,7 +114,7 @@ export class WriteTransaction {
     this.#checkOpen()
     assert(this.canSweep(range), 'a transaction does not sweep keys that it has put')
     const gone = this.#changes.flatMap(({ key }) => (rangeContains(range, key) ? [key] : []))
-    const count = this.#index.sweep(range, this.revision, this.#nextSub)
+    const count = this.#index.sweep(range, this.revision, this.nextSub)
     if (count === 0) return undefined
     const sweep = this.#addSweep(new SweptRange(range, this.#sweptRanges, new Set(gone)), count)
     this.#sweptRanges = [...this.#sweptRanges, range]
@@ -123,14 +140,10 @@ export class WriteTransaction {
     return { revision, sweeps: this.#sweeps, changes: this.#changes }
   }
 
-  get #nextSub(): number {
-    return this.#changes.length + this.#sweptCount
-  }
-
   #addSweep(keys: SweptKeys, count: number): Sweep {
     const place = {
       revision: this.revision,
-      sub: this.#nextSub,
+      sub: this.nextSub,
       changesBefore: this.#changes.length,
     }
     const sweep = new Sweep(place, keys, count, this.#index)
@@ -141,7 +154,7 @@ export class WriteTransaction {
 
   #delete({ key, modRevision }: KeyVersion): void {
     const main = this.revision
-    const sub = this.#nextSub
+    const sub = this.nextSub
     this.#index.tombstone(key, main, sub)
     this.#backend.put(encodeRevisionParts(main, sub, true), encodeTombstone(key))
     const record = encodeDeletion(key, main)

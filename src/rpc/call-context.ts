@@ -29,6 +29,8 @@ export interface CallContext {
   reserve?(bytes: number, expectedBytes: number): void
   /** Whether memory is reserved for the response, as it is when a call runs again. */
   readonly hasReserved?: boolean | undefined
+  /** How many times a unary response is in memory at once, while it is encoded. */
+  readonly copies?: number | undefined
   /** Returns the size of a MessageSlice's body on the wire, if that is not protobuf. */
   readonly sliceSize?: ((body: Uint8Array) => number) | undefined
   /**

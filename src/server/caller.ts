@@ -9,7 +9,10 @@ import type { CallContext } from '../rpc/engine.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 
 export interface Caller extends Partial<
-  Pick<CallContext, 'peerAddress' | 'remainingMs' | 'reserve' | 'hasReserved' | 'input' | 'account'>
+  Pick<
+    CallContext,
+    'peerAddress' | 'remainingMs' | 'reserve' | 'hasReserved' | 'copies' | 'input' | 'account'
+  >
 > {
   readonly identity: Identity
   /** Whether the caller has stopped waiting for the response. */
@@ -101,6 +104,10 @@ export class IdentifiedCall implements ClientCall {
 
   reserve(bytes: number, expectedBytes: number): void {
     this.#context.reserve?.(bytes, expectedBytes)
+  }
+
+  get copies(): number | undefined {
+    return this.#context.copies
   }
 
   get sliceSize(): CallContext['sliceSize'] {

@@ -176,8 +176,10 @@ export function goErrorText(name: ErrorName): string {
 
 /** Parts of a response that are read after the entry is applied. */
 export interface DeferredValues {
-  /** The response field that they fill: keys that were read, or that were deleted. */
-  readonly field: 'kvs' | 'prevKvs'
+  /** The response field that they fill: keys that were read, replaced or deleted. */
+  readonly field: 'kvs' | 'prevKv' | 'prevKvs'
+  /** The memory of the values so far, and of any keys that are being sorted. */
+  readonly heldBytes: number
   /** The part of the response that has this field. It is complete otherwise. */
   readonly response: object
   /** Prefetch these before each call of `next`, if they are cold. */

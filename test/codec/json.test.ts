@@ -133,3 +133,14 @@ test('the pieces of a large response add up to the whole', () => {
   expect(pieces.length).toBeGreaterThan(3)
   expect(pieces.join('')).toBe(text)
 })
+
+test("a long response inside a transaction's response is cut into pieces too", () => {
+  const kvs = Array.from({ length: 3000 }, () => ({ value: btoa('x'.repeat(200)) }))
+  const range = { response_range: { kvs, count: '3000' } }
+  const responses = [{ response_put: {} }, range, { response_txn: { responses: [range] } }]
+  const type = messageType('etcdserverpb.TxnResponse')
+  const text = JSON.stringify({ header: { revision: '7' }, responses })
+  const pieces = [...jsonPieces(type, encodeJson(type, text))]
+  expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(200_000)
+  expect(pieces.join('')).toBe(text)
+})

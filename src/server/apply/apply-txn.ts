@@ -6,10 +6,10 @@
  */
 
 import { assert } from '../../base/assert.ts'
-import { keyRange } from '../../base/key-range.ts'
+import { keyRange, rangeEnd, rangeStart, type KeyRange } from '../../base/key-range.ts'
 import type { Key } from '../../base/key.ts'
 import type { Lease, LeaseTable } from '../../lease/lease-table.ts'
-import { decodeKeyValue, type EncodedKeyValue } from '../../mvcc/kv.ts'
+import { decodeKeyValue } from '../../mvcc/kv.ts'
 import type { Commit, Store } from '../../mvcc/store.ts'
 import type { WriteTransaction } from '../../mvcc/write-transaction.ts'
 import type {
@@ -19,28 +19,25 @@ import type {
   LeaseRevokeResponseInput,
   PutRequest,
   PutResponseInput,
-  RangeRequest,
-  RangeResponseInput,
   RequestOp,
   ResponseOpInput,
   TxnRequest,
   TxnResponseInput,
 } from '../../codec/generated/etcdserverpb.ts'
 import type { KnownCompare } from '../../codec/generated/quoratepb.ts'
-import type { ErrorName, DeferredValues, Outcome } from '../errors.ts'
-import { executeRange, readRevision, unreadableRevision } from './range.ts'
+import type { ErrorName, Outcome } from '../errors.ts'
+import { unreadableRevision } from './range.ts'
 import { holds } from './compare.ts'
 import { byCompare } from './known-compares.ts'
-import { DeferredRange } from './deferred-range.ts'
-import { PreviousValues } from './previous-values.ts'
+import { ResponseRecords } from './response-records.ts'
 
 /** The state that key-value operations need. */
 export interface KvState {
   readonly store: Store
   readonly leases: LeaseTable
   /**
-   * Deletions of at least this many keys use a sweep, and such reads are deferred. The stored data
-   * and the response are the same either way.
+   * Deletions use sweeps once their transaction changes this many keys, and such reads are
+   * deferred. The stored data and the response are the same either way.
    */
   readonly sweptKeysMin: number
   /** Called with a transaction's changes as soon as they are in the store. */
@@ -50,15 +47,17 @@ export interface KvState {
 export function applyPut(kv: KvState, request: PutRequest): Outcome<PutResponseInput> {
   const error = missingForPut(kv, request)
   if (error !== undefined) return { ok: false, error }
+  if (request.prevKv)
+    return write(kv, (transaction, records) => put(kv, transaction, request, {}, records))
   const transaction = kv.store.beginWrite()
-  return ended(kv, transaction, put(kv, transaction, request))
+  return ended(kv, transaction, put(kv, transaction, request, {}))
 }
 
 export function applyDeleteRange(
   kv: KvState,
   request: DeleteRangeRequest,
 ): Outcome<DeleteRangeResponseInput> {
-  return write(kv, (transaction, deferred) => deleteRange(kv, transaction, request, deferred))
+  return write(kv, (transaction, records) => deleteRange(kv, transaction, request, records))
 }
 
 /** `known` holds the compare results that the proposer precomputed. */
@@ -74,7 +73,7 @@ export function applyTxn(
   )
   const error = checkPath(kv, path)
   if (error !== undefined) return { ok: false, error }
-  return write(kv, (transaction, deferred) => executePath(kv, transaction, path, deferred))
+  return write(kv, (transaction, records) => executePath(kv, transaction, path, records))
 }
 
 /** Revokes a lease and deletes its keys, in one revision and in byte order. */
@@ -84,7 +83,7 @@ export function applyRevoke(kv: KvState, lease: Lease): Outcome<LeaseRevokeRespo
   const outcome = write(kv, (transaction) => {
     const keys = leases.keysOf(lease)
     if (isSwept) transaction.sweepKeys(keys)
-    else for (const key of keys) deleteKey(kv, transaction, key)
+    else for (const key of keys) deleteKeys(kv, transaction, { type: 'point', key })
     return {}
   })
   if (isSwept) leases.revokeSwept(lease.id)
@@ -92,18 +91,14 @@ export function applyRevoke(kv: KvState, lease: Lease): Outcome<LeaseRevokeRespo
   return outcome
 }
 
-function deleteKey({ leases }: KvState, transaction: WriteTransaction, key: Key): void {
-  transaction.deleteRange({ type: 'point', key })
-  leases.setLease(key, 0n)
-}
-
 function write<Response>(
   kv: KvState,
-  execute: (transaction: WriteTransaction, deferred: DeferredValues[]) => Response,
+  execute: (transaction: WriteTransaction, records: ResponseRecords) => Response,
 ): Outcome<Response> {
   const transaction = kv.store.beginWrite()
-  const deferred: DeferredValues[] = []
-  const outcome = ended(kv, transaction, execute(transaction, deferred))
+  const records = new ResponseRecords(kv.store, transaction, kv.sweptKeysMin)
+  const outcome = ended(kv, transaction, execute(transaction, records))
+  const { deferred } = records
   return deferred.length === 0 || !outcome.ok ? outcome : { ...outcome, deferred }
 }
 
@@ -173,29 +168,30 @@ function executePath(
   kv: KvState,
   transaction: WriteTransaction,
   path: Path,
-  deferred: DeferredValues[],
+  records: ResponseRecords,
 ): TxnResponseInput {
   let nested = 0
   const responses = path.ops.map(({ request }): ResponseOpInput => {
     switch (request?.case) {
       case 'requestRange': {
-        const value = range(kv, transaction, request.value, deferred)
+        const value = { header: { revision: transaction.readRevision } }
+        records.addRange(value, request.value)
         return { response: { case: 'responseRange', value } }
       }
       case 'requestPut': {
         const header = { revision: transaction.revision }
-        const value = { header, ...put(kv, transaction, request.value) }
+        const value = put(kv, transaction, request.value, { header }, records)
         return { response: { case: 'responsePut', value } }
       }
       case 'requestDeleteRange': {
-        const value = deleteRange(kv, transaction, request.value, deferred)
+        const value = deleteRange(kv, transaction, request.value, records)
         value.header = { revision: transaction.readRevision }
         return { response: { case: 'responseDeleteRange', value } }
       }
       case 'requestTxn': {
         const taken = path.nested[nested++]
         assert(taken !== undefined, 'a nested transaction has a path')
-        const value = { header: {}, ...executePath(kv, transaction, taken, deferred) }
+        const value = { header: {}, ...executePath(kv, transaction, taken, records) }
         return { response: { case: 'responseTxn', value } }
       }
       case undefined:
@@ -205,69 +201,73 @@ function executePath(
   return { succeeded: path.succeeded, responses }
 }
 
-function range(
-  { store, sweptKeysMin }: KvState,
-  transaction: WriteTransaction,
-  request: RangeRequest,
-  deferred: DeferredValues[],
-): RangeResponseInput {
-  const revision = transaction.readRevision
-  const header = { revision }
-  const at = readRevision(request, revision)
-  const isDeferred =
-    request.rangeEnd.length > 0 &&
-    !transaction.hasWritten &&
-    !request.countOnly &&
-    store.count(keyRange(request.key, request.rangeEnd), revision) >= sweptKeysMin
-  if (!isDeferred) return { header, ...executeRange(store, request, at) }
-  const response: RangeResponseInput = { header }
-  deferred.push(new DeferredRange(response, store, request, at))
-  return response
-}
-
+/** Completes `response`. It needs `records` only for a previous value. */
 function put(
   { store, leases }: KvState,
   transaction: WriteTransaction,
   request: PutRequest,
+  response: PutResponseInput,
+  records?: ResponseRecords,
 ): PutResponseInput {
-  const { key } = request
+  const { key, ignoreValue, ignoreLease } = request
   let { value, lease } = request
-  let prevKv: EncodedKeyValue | undefined
-  if (request.prevKv || request.ignoreValue || request.ignoreLease) {
-    const previous = store.versionAt(key, transaction.readRevision)
-    if (previous !== undefined) {
-      const record = store.record(previous.modRevision)
-      const kv = decodeKeyValue(record)
-      if (request.ignoreValue) value = kv.value
-      if (request.ignoreLease) lease = kv.lease
-      if (request.prevKv) prevKv = record
-    }
+  if (request.prevKv) records?.addReplaced(response, key)
+  const previous = (ignoreValue || ignoreLease) && store.versionAt(key, transaction.readRevision)
+  if (previous) {
+    const kv = decodeKeyValue(store.record(previous.modRevision))
+    if (ignoreValue) value = kv.value
+    if (ignoreLease) lease = kv.lease
   }
   transaction.put(key, value, lease)
   leases.setLease(key, lease)
-  return { prevKv }
+  return response
 }
 
 function deleteRange(
-  { store, leases, sweptKeysMin }: KvState,
+  kv: KvState,
   transaction: WriteTransaction,
   request: DeleteRangeRequest,
-  deferred: DeferredValues[],
+  records: ResponseRecords,
 ): DeleteRangeResponseInput {
-  const range = keyRange(request.key, request.rangeEnd)
-  if (range.type !== 'point' && transaction.canSweep(range)) {
-    if (store.count(range, transaction.readRevision) >= sweptKeysMin) {
-      leases.detachRange(range)
-      const sweep = transaction.sweep(range)
-      const response = { deleted: sweep?.count ?? 0, prevKvs: [] }
-      if (request.prevKv && sweep) deferred.push(new PreviousValues(response, store, sweep))
-      return response
-    }
+  const response = { deleted: 0, prevKvs: [] }
+  if (request.prevKv) records.addDeleted(response, request.key, request.rangeEnd)
+  for (const part of sweepableParts(transaction, keyRange(request.key, request.rangeEnd)))
+    response.deleted += deleteKeys(kv, transaction, part)
+  return response
+}
+
+/** Splits a range around the keys that the transaction has put, which no sweep may include. */
+function sweepableParts(transaction: WriteTransaction, range: KeyRange): KeyRange[] {
+  const puts = range.type === 'point' ? [] : transaction.putKeysIn(range)
+  if (puts.length === 0) return [range]
+  const parts: KeyRange[] = []
+  let start = rangeStart(range)
+  for (const key of puts) {
+    parts.push({ type: 'half-open', start, end: key }, { type: 'point', key })
+    start = `${key}\0` as Key
   }
-  const deleted = transaction.deleteRange(range)
-  for (const { key } of deleted) leases.setLease(key, 0n)
-  const prevKvs = request.prevKv ? deleted.map((version) => store.record(version.modRevision)) : []
-  return { deleted: deleted.length, prevKvs }
+  const end = rangeEnd(range)
+  return [...parts, end === undefined ? { type: 'from', start } : { type: 'half-open', start, end }]
+}
+
+/** Returns the number of keys deleted. */
+function deleteKeys(
+  { store, leases, sweptKeysMin }: KvState,
+  transaction: WriteTransaction,
+  range: KeyRange,
+): number {
+  const revision = transaction.readRevision
+  const count = range.type === 'point' ? 0 : store.count(range, revision)
+  if (count === 0 || transaction.changeCount + count < sweptKeysMin) {
+    const deleted = transaction.deleteRange(range)
+    for (const { key } of deleted) leases.setLease(key, 0n)
+    return deleted.length
+  }
+  // `detachRange` visits every lease, which is worthwhile only for many keys.
+  if (count >= sweptKeysMin) leases.detachRange(range)
+  else for (const { key } of store.cursor(range, revision).next(count)) leases.setLease(key, 0n)
+  transaction.sweep(range)
+  return count
 }
 
 function missingForPut({ store, leases }: KvState, request: PutRequest): ErrorName | undefined {

@@ -40,8 +40,11 @@ export interface RangeResult {
   readonly count: number
 }
 
+/** The keys that a range sees: those of the store, or those in the middle of a transaction. */
+export type KeyView = Pick<Store, 'cursor' | 'count'>
+
 export class RangeExecution {
-  readonly #store: Store
+  readonly #keys: KeyView
   readonly #request: RangeRequest
   readonly #range: KeyRange
   readonly revision: number
@@ -60,6 +63,7 @@ export class RangeExecution {
   #visited = 0
   /** The values of `#chosen`, when sorting by value. */
   #sortValues: Uint8Array[] = []
+  #sortValueBytes = 0
   #isChosen = false
   #fetchedBytes = 0
   #total: number | undefined
@@ -68,13 +72,19 @@ export class RangeExecution {
    * `revision` must be resolved (> 0) and readable. Unless it `mayBlock`, a step also ends at a
    * cold record, and the caller must prefetch `records` before the next one.
    */
-  constructor(store: Store, request: RangeRequest, revision: number, mayBlock = true) {
+  constructor(
+    store: Store,
+    request: RangeRequest,
+    revision: number,
+    mayBlock = true,
+    keys: KeyView = store,
+  ) {
     this.records = new RecordReader(store, mayBlock)
-    this.#store = store
+    this.#keys = keys
     this.#request = request
     this.#range = keyRange(request.key, request.rangeEnd)
     this.revision = revision
-    this.#cursor = request.countOnly ? undefined : store.cursor(this.#range, revision)
+    this.#cursor = request.countOnly ? undefined : keys.cursor(this.#range, revision)
     this.#collectMax = collectMax(request)
     this.#isWalk =
       request.limit <= 0 &&
@@ -101,14 +111,18 @@ export class RangeExecution {
     return this.#fetch(maxKeys, isOver)
   }
 
-  /** The size of all records in the result so far, including those that were taken. */
+  /** The size of all records so far, including those that were taken or read for a sort. */
   get fetchedBytes(): number {
-    return this.#fetchedBytes
+    return this.#fetchedBytes + this.#sortValueBytes
   }
 
-  /** The memory of the records so far, and of the keys that are chosen. */
+  /** The memory of the keys that are chosen, and of the values that they are sorted by. */
+  get sortedBytes(): number {
+    return this.#chosen.length * VERSION_BYTES + this.#sortValueBytes
+  }
+
   get heldBytes(): number {
-    return this.#fetchedBytes + this.#chosen.length * VERSION_BYTES
+    return this.#fetchedBytes + this.sortedBytes
   }
 
   /** Forecasts the memory of the whole range from the part that has been read. */
@@ -135,7 +149,7 @@ export class RangeExecution {
   /** A walk that reached the end of the range has already counted it. */
   #count(): number {
     if (this.#cursor?.isDone === true) return this.#visited
-    return (this.#total ??= this.#store.count(this.#range, this.revision))
+    return (this.#total ??= this.#keys.count(this.#range, this.revision))
   }
 
   #walk(cursor: RangeCursor, maxKeys: number, isOver: IsOver): boolean {
@@ -161,12 +175,14 @@ export class RangeExecution {
   #readSortValues(maxKeys: number): boolean {
     if (this.#request.sortTarget !== SortTarget.VALUE) return true
     const end = Math.min(this.#chosen.length, this.#sortValues.length + maxKeys)
-    while (this.#sortValues.length < end) {
+    const endBytes = this.#sortValueBytes + STEP_BYTES
+    while (this.#sortValues.length < end && this.#sortValueBytes < endBytes) {
       const record = this.records.read(this.#chosen, this.#sortValues.length)
       if (record === undefined) return false
       this.#sortValues.push(valueOf(record))
+      this.#sortValueBytes += record.length
     }
-    return end === this.#chosen.length
+    return this.#sortValues.length === this.#chosen.length
   }
 
   #choose(): void {
@@ -174,6 +190,7 @@ export class RangeExecution {
     this.#isChosen = true
     sortVersions(this.#request, this.#chosen, this.#sortValues)
     this.#sortValues = []
+    this.#sortValueBytes = 0
     if (limit > 0 && this.#chosen.length > limit) {
       this.#chosen.length = limit
       this.#more = true
@@ -199,13 +216,6 @@ export class RangeExecution {
     }
     return this.#fetched === this.#chosen.length
   }
-}
-
-/** Runs a range to completion without yielding. */
-export function executeRange(store: Store, request: RangeRequest, revision: number): RangeResult {
-  const execution = new RangeExecution(store, request, revision)
-  while (!execution.step(Number.MAX_SAFE_INTEGER)) continue
-  return execution.result()
 }
 
 /**

@@ -4,12 +4,13 @@
  *
  *     header, deleted │ prev_kvs
  *
- * In a transaction's response, this goes at the deletion's position. Large ranges work the same
+ * In a transaction's response, this goes at the deletion's position. Ranges and puts work the same
  * way.
  */
 
 import {
   encodeDeleteRangeResponse,
+  encodePutResponse,
   encodeRangeResponse,
   encodeResponseOp,
   encodeTxnResponse,
@@ -30,6 +31,7 @@ const READ_KEYS = 200
 /** Fields of TxnResponse and ResponseOp. */
 const RESPONSES_TAG = 0x1a
 const RANGE_TAG = 0x0a
+const PUT_TAG = 0x12
 const DELETE_RANGE_TAG = 0x1a
 const TXN_TAG = 0x22
 
@@ -38,22 +40,28 @@ type Parts = readonly Uint8Array[]
 /** The encoded deferred values of each operation's response. */
 type ValuesByResponse = ReadonlyMap<object, Parts>
 
-/**
- * Calls `newSlice` at the start of each slice. As in etcd, the keys stay deleted even if the
- * response is too large.
- */
+export interface DeferredPace {
+  readonly yieldTurn: Yield
+  /** Called at the start of each slice. */
+  readonly newSlice: () => IsOver
+  /**
+   * Called after each slice with the memory of the response so far. It rejects if that is too much.
+   */
+  readonly reserve: (bytes: number) => Promise<void>
+}
+
+/** As in etcd, the keys stay deleted even if the response is too large. */
 export async function encodeDeferred(
   response: DeleteRangeResponseInput | TxnResponseInput,
   deferred: readonly DeferredValues[],
-  yieldTurn: Yield,
-  newSlice: () => IsOver,
+  pace: DeferredPace,
   bytesMax = ANSWER_BYTES_MAX,
 ): Promise<{ readonly parts: MessageParts }> {
   const read = new Map<object, Parts>()
-  let bytesLeft = bytesMax
+  let bytes = 0
   for (const values of deferred) {
-    const parts = await readParts(values, yieldTurn, newSlice, bytesLeft)
-    bytesLeft -= sizeOf(parts)
+    const parts = await readParts(values, pace, bytes, bytesMax)
+    bytes += sizeOf(parts)
     read.set(values.response, parts)
   }
   const own = read.get(response)
@@ -66,16 +74,17 @@ export async function encodeDeferred(
 
 async function readParts(
   values: DeferredValues,
-  yieldTurn: Yield,
-  newSlice: () => IsOver,
+  { yieldTurn, newSlice, reserve }: DeferredPace,
+  earlierBytes: number,
   bytesMax: number,
 ): Promise<Parts> {
-  const parts = new RecordParts(values.field, bytesMax)
+  const parts = new RecordParts(values.field, bytesMax - earlierBytes)
   for (;;) {
     await yieldTurn(values.records)
     const read = values.next(READ_KEYS, newSlice())
     if (read === undefined) return parts.finish()
     parts.add(read)
+    await reserve(earlierBytes + values.heldBytes)
   }
 }
 
@@ -92,6 +101,8 @@ function opParts(op: ResponseOpInput, read: ValuesByResponse): Parts {
   if (response?.case === 'responseTxn') return delimited(TXN_TAG, txnParts(response.value, read))
   const own = response && read.get(response.value)
   if (response === undefined || own === undefined) return [encodeResponseOp(op)]
+  if (response.case === 'responsePut')
+    return delimited(PUT_TAG, [encodePutResponse(response.value), ...own])
   return response.case === 'responseRange'
     ? delimited(RANGE_TAG, [encodeRangeResponse(response.value), ...own])
     : delimited(DELETE_RANGE_TAG, [encodeDeleteRangeResponse(response.value), ...own])

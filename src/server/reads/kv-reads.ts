@@ -43,7 +43,7 @@ import { checkNotCancelled, type Caller, type ClientCall } from '../caller.ts'
 import { withRoom } from './room.ts'
 
 /** Keys read per slice: 0.2 ms of work from memory, 0.7 ms from LevelDB. */
-const SLICE_KEYS = 200
+export const SLICE_KEYS = 200
 /**
  * A slice ends early after this long. While a large response is read, each allocation for a record
  * can trigger 5 ms of GC, for many records in a row.

@@ -11,6 +11,7 @@
 
 import {
   encodeDeleteRangeResponse,
+  encodePutResponse,
   encodeRangeResponse,
 } from '../../codec/generated/etcdserverpb.ts'
 import { delimitedHead } from '../../codec/wire.ts'
@@ -31,6 +32,7 @@ type Records = readonly EncodedKeyValue[]
 /** The fields that hold records, with their tags. */
 const FIELDS = {
   kvs: { tag: 0x12, encode: (kvs: Records) => encodeRangeResponse({ kvs }) },
+  prevKv: { tag: 0x12, encode: ([prevKv]: Records) => encodePutResponse({ prevKv }) },
   prevKvs: { tag: 0x1a, encode: (prevKvs: Records) => encodeDeleteRangeResponse({ prevKvs }) },
 } as const
 

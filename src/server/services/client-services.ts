@@ -234,7 +234,7 @@ function newWatch(
 
 function newKv(
   parts: ServiceParts,
-  { maxTxnOps, maxRequestBytes, clock, manyKeys = MANY_KEYS }: MemberOptions,
+  { maxTxnOps, maxRequestBytes, clock, memory, manyKeys = MANY_KEYS }: MemberOptions,
   access: KeyAccess,
   schemaGuard: SchemaGuard,
 ): KvService {
@@ -255,7 +255,7 @@ function newKv(
   const forReads = { store, alarms, readIndex, headers, operations, reads, access, clock, onRange }
   return new KvService(
     { ...forReads, proposer, compactor, spaceGuard, schemaGuard, quotaGuard, keyMemory },
-    { maxTxnOps, maxRequestBytes, manyKeys },
+    { maxTxnOps, maxRequestBytes, manyKeys, longestResponseBytes: memory.longestResponseBytes },
   )
 }
 

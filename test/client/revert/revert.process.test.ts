@@ -10,7 +10,7 @@ import { previewOf, revert, type RevertOutcome } from '../../../src/client/rever
 import * as pb from '../../../src/codec/generated/etcdserverpb.ts'
 import { decodeKeyValue } from '../../../src/codec/generated/mvccpb.ts'
 import { applyDeleteRange, applyPut, applyTxn } from '../../../src/server/apply/apply-txn.ts'
-import { executeRange } from '../../../src/server/apply/range.ts'
+import { executeRange } from '../../server/support/whole-range.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { checkTxnRequest } from '../../../src/server/services/kv/request-check.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'

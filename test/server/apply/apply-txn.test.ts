@@ -364,3 +364,16 @@ describe('read-only transactions', () => {
     expect(responses[0]).toMatchObject({ revision: 4, range: { count: 3 } })
   })
 })
+
+test.each([
+  ['many small deletions', ['a', 'b', 'c', 'd'].map((key) => deleteOp(key, `${key}~`))],
+  ['a deletion around a key that it has put', [putOp('b5'), deleteOp('a', '\0')]],
+])('a transaction with %s holds only a few of its changes', (_, success) => {
+  const kv = Object.assign(new MemoryKv(), { sweptKeysMin: 10 })
+  for (const folder of 'abcd') {
+    for (let i = 0; i < 9; i++) applyPut(kv, putRequest({ key: k(`${folder}${i}`) }))
+  }
+  applyTxn(kv, txnRequest({ success }))
+  expect(kv.store.keyCount).toBe(0)
+  expect(kv.commits.at(-1)!.changes.length).toBeLessThan(10)
+})

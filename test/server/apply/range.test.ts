@@ -9,8 +9,9 @@ import type {
 } from '../../../src/codec/generated/etcdserverpb.ts'
 import type { EncodedKeyValue } from '../../../src/mvcc/kv.ts'
 import { applyDeleteRange, applyPut } from '../../../src/server/apply/apply-txn.ts'
-import { DeferredRange } from '../../../src/server/apply/deferred-range.ts'
-import { executeRange, RangeExecution } from '../../../src/server/apply/range.ts'
+import { DeferredRange } from '../../../src/server/apply/response-records.ts'
+import { RangeExecution } from '../../../src/server/apply/range.ts'
+import { executeRange } from '../support/whole-range.ts'
 import { Model, type ModelRange } from '../model.ts'
 import {
   arbitraryDelete,
@@ -59,7 +60,11 @@ describe('against the model', () => {
         fc.pre(checked.ok)
         const looks = vi.spyOn(kv.store, 'versionsAt')
         const response: RangeResponseInput = {}
-        const late = new DeferredRange(response, kv.store, request, checked.revision)
+        const late = new DeferredRange(
+          'kvs',
+          response,
+          new RangeExecution(kv.store, request, checked.revision),
+        )
         const kvs: EncodedKeyValue[] = []
         for (let read = late.next(max); read !== undefined; read = late.next(max)) {
           kvs.push(...read)

@@ -11,8 +11,7 @@ import type { DeferredValues } from '../../../src/server/errors.ts'
 import { encodeDeferred } from '../../../src/server/reads/deferred-response.ts'
 
 const header = { clusterId: '00000000000000c1', memberId: '0000000000000001', revision: 7 }
-const yieldTurn = (): Promise<void> => Promise.resolve()
-const newSlice = () => () => false
+const PACE = { yieldTurn: async () => {}, newSlice: () => () => false, reserve: async () => {} }
 
 /** Returns `count` values of the given size, which are read a few at a time. */
 function deletion(count: number, bytes: number): { late: DeferredValues; whole: object } {
@@ -22,6 +21,7 @@ function deletion(count: number, bytes: number): { late: DeferredValues; whole: 
   const late = {
     field: 'prevKvs',
     response,
+    heldBytes: 0,
     next: (max: number) => (left.length === 0 ? undefined : left.splice(0, Math.min(max, 7))),
   } as const
   return { late, whole: { ...response, prevKvs } }
@@ -35,7 +35,7 @@ test('a response built in slices has the same bytes as one built at once', async
   ]
   for (const [count, bytes] of sizes) {
     const { late, whole } = deletion(count, bytes)
-    const { parts } = await encodeDeferred(late.response, [late], yieldTurn, newSlice)
+    const { parts } = await encodeDeferred(late.response, [late], PACE)
     expect(Buffer.from(encodeDeleteRangeResponse(whole)).equals(parts.whole())).toBe(true)
   }
 })
@@ -60,7 +60,7 @@ test("a transaction's response has every value in the right place", async () => 
     }
   }
   const response = txnOf(first.late.response, second.late.response)
-  const { parts } = await encodeDeferred(response, [first.late, second.late], yieldTurn, newSlice)
+  const { parts } = await encodeDeferred(response, [first.late, second.late], PACE)
   const encoded = parts.whole()
   const whole = encodeTxnResponse(txnOf(first.whole, second.whole))
   expect(decodeTxnResponse(encoded)).toEqual(decodeTxnResponse(whole))
@@ -69,7 +69,7 @@ test("a transaction's response has every value in the right place", async () => 
 
 test('a response that grows too large fails before all its values are read', async () => {
   const { late } = deletion(100, 200_000)
-  const answer = encodeDeferred(late.response, [late], yieldTurn, newSlice, 5_000_000)
+  const answer = encodeDeferred(late.response, [late], PACE, 5_000_000)
   await expect(answer).rejects.toThrow('trying to send message larger than max')
   expect(late.next(1)).toHaveLength(1)
 })

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 
-import { executeRange } from '../../../src/server/apply/range.ts'
+import { executeRange } from '../support/whole-range.ts'
 import { requestEntry } from '../support/arbitrary-entries.ts'
 import { Member } from '../support/member.ts'
 import { plainRange } from '../support/plain.ts'

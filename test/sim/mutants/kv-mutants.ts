@@ -34,19 +34,19 @@ export const KV_MUTANTS: readonly Mutant[] = [
     is: `  const error = checkPath(kv, path)
   const $first = path.ops[0]?.request
   if (error !== undefined && $first?.case === 'requestPut' && $first.value.lease === 0n) {
-    write(kv, ($transaction) => put(kv, $transaction, $first.value))
+    write(kv, ($transaction) => put(kv, $transaction, $first.value, {}))
   }
   if (error !== undefined) return { ok: false, error }
   return write(`,
-    uses: ['{ header, ...put(kv, transaction, request.value) }'],
+    uses: ['put(kv, transaction, request.value, { header }, records)'],
   },
   {
     name: 'deletes-reappear',
     bug: 'a range in a transaction does not see earlier writes of that transaction (etcd PR 17230)',
-    file: 'server/apply/apply-txn.ts',
-    was: 'if (!isDeferred) return { header, ...executeRange(store, request, at)',
-    is: 'if (!isDeferred) return { header, ...executeRange(store, request, transaction.revision - 1)',
-    uses: ['const revision = transaction.readRevision'],
+    file: 'server/apply/response-records.ts',
+    was: 'readRevision(request, this.#transaction.readRevision)',
+    uses: ['new DeferredRange(field, response, execution)'],
+    is: "readRevision(request, field === 'kvs' ? this.#transaction.revision - 1 : this.#transaction.readRevision)",
   },
   {
     name: 'revision-from-keys',

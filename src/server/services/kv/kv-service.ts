@@ -15,6 +15,7 @@ import {
   type TxnResponseInput,
 } from '../../../codec/generated/etcdserverpb.ts'
 import type { KnownCompare } from '../../../codec/generated/quoratepb.ts'
+import type { IsOver } from '../../apply/range.ts'
 import type { Compactor } from '../../upkeep/compactor.ts'
 import { etcdError, type DeferredValues } from '../../errors.ts'
 import {
@@ -35,6 +36,7 @@ import {
   checkRangeRequest,
   checkTxnRequest,
 } from './request-check.ts'
+import { ResponseGuard } from './response-guard.ts'
 import type { CheckedWrite } from './key-writes.ts'
 import type { QuotaGuard } from '../usage/quota-guard.ts'
 import type { SchemaGuard } from '../settings/schema-guard.ts'
@@ -51,6 +53,7 @@ export interface KvServiceOptions {
   readonly maxRequestBytes: number
   /** Compares over at least this many keys are precomputed before the proposal. */
   readonly manyKeys: number
+  readonly longestResponseBytes: number
 }
 
 export interface KvParts extends KvReadParts {
@@ -68,12 +71,14 @@ export class KvService {
   readonly #options: KvServiceOptions
   readonly #reads: KvReads
   readonly #deletions: DeletionGuard
+  readonly #responses: ResponseGuard
 
   constructor(parts: KvParts, options: KvServiceOptions) {
     this.#parts = parts
     this.#options = options
     this.#reads = new KvReads(parts, options.maxRequestBytes)
     this.#deletions = new DeletionGuard(parts)
+    this.#responses = new ResponseGuard(parts, this.#reads, options.longestResponseBytes)
   }
 
   methods(): ServiceMethod[] {
@@ -124,9 +129,8 @@ export class KvService {
   deleteRange(request: DeleteRangeRequest, caller: Caller): Soon<DeleteRangeResponseInput> {
     const error = checkDeleteRangeRequest(request)
     if (error !== undefined) throw etcdError(error)
-    const write = (): Soon<DeleteRangeResponseInput> =>
-      this.#write({ case: 'deleteRange', value: request }, caller)
-    return this.#deletions.isNeeded ? this.#deletions.admit(request, caller, write) : write()
+    const write = { case: 'deleteRange', value: request } as const
+    return this.#withinMemory(write, caller, () => this.#write(write, caller))
   }
 
   txn(request: TxnRequest, caller: Caller): Soon<TxnResponseInput> {
@@ -135,8 +139,9 @@ export class KvService {
     if (isReadOnly(request)) return this.#reads.readTxn(request, caller)
     if (!this.#parts.spaceGuard.hasRoom(request))
       return this.#refuseForSpace({ case: 'txn', value: request }, caller)
-    if (!this.#deletions.isNeeded) return this.#writeTxn(request, caller)
-    return this.#deletions.admit(request, caller, () => this.#writeTxn(request, caller))
+    return this.#withinMemory({ case: 'txn', value: request }, caller, () =>
+      this.#writeTxn(request, caller),
+    )
   }
 
   async compact(request: CompactionRequest, caller: Caller): Promise<CompactionResponseInput> {
@@ -144,6 +149,17 @@ export class KvService {
     const response = await this.#propose<CompactionResponseInput>(proposed, caller).promise()
     if (request.physical) await this.#parts.compactor.awaitPhysical(mustRespond(caller))
     return response
+  }
+
+  /** Runs `write` if its response and its tombstones fit. */
+  #withinMemory<Response>(
+    request: Exclude<CheckedWrite, { case: 'put' }>,
+    caller: Caller,
+    write: () => Soon<Response>,
+  ): Soon<Response> {
+    return this.#responses.admit(request, caller, () =>
+      this.#deletions.isNeeded ? this.#deletions.admit(request.value, caller, write) : write(),
+    )
   }
 
   #writeTxn(request: TxnRequest, caller: Caller): Soon<TxnResponseInput> {
@@ -172,6 +188,7 @@ export class KvService {
 
   /** Reads the deferred parts of the response to an applied transaction or deletion. */
   async #complete<Response extends Headed>(
+    request: object,
     response: Response,
     deferred: readonly DeferredValues[],
     caller: Caller,
@@ -179,10 +196,17 @@ export class KvService {
     const { reads, store } = this.#parts
     // Replacing the state loses these values. The write did happen, so report an unknown outcome.
     if (!reads.isOpen) throw etcdError('timeout')
-    const { parts } = await this.#reads.readPinned(store.compactedRevision, caller, (yieldTurn) =>
-      encodeDeferred(response, deferred, yieldTurn, () => this.#reads.newSlice()),
-    )
-    return { ...response, parts }
+    const room = this.#responses.roomOf(request, caller)
+    const newSlice = (): IsOver => this.#reads.newSlice()
+    const reserve = (bytes: number): Promise<void> => room.reserve(bytes, bytes)
+    try {
+      const { parts } = await this.#reads.readPinned(store.compactedRevision, caller, (yieldTurn) =>
+        encodeDeferred(response, deferred, { yieldTurn, newSlice, reserve }),
+      )
+      return { ...response, parts }
+    } finally {
+      room.release()
+    }
   }
 
   #write<Response extends Headed>(write: CheckedWrite, caller: Caller): Soon<Response> {
@@ -217,7 +241,7 @@ export class KvService {
     const complete: Completion<Response> | undefined =
       request.case === 'put'
         ? undefined
-        : (response, deferred) => this.#complete(response, deferred, caller)
+        : (response, deferred) => this.#complete(request.value, response, deferred, caller)
     const response = new ProposedResponse<Response>(this.#parts.headers, complete)
     this.#parts.proposer.submit(request, caller, 'client', response, known)
     return response

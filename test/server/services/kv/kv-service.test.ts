@@ -111,6 +111,7 @@ describe('KV', () => {
     await putMany()
     const request = deleteRequest({ ...EVERYTHING, prevKv: true })
     const deleting = server.call<Encodable<DeleteRangeResponseInput>>('KV.DeleteRange', request)
+    while (server.server.view.applier.store.keyCount > 0) await turns(1)
     await Promise.all([put('k10000', 'new'), compact(MANY_KEYS + 3, true)])
     const { parts } = await deleting
     const response = decodeDeleteRangeResponse(parts?.whole() ?? bytes(''))

@@ -45,7 +45,7 @@ describe.each(['native', 'grpc-js'])('with the engine %s', (engine) => {
     await client.ok('KV.Put', { key: btoa('a/later') })
     for (const next of streams) {
       expectDeletions(await next())
-      expect((await next()).events).toHaveLength(1)
+      expect((await next())['events']).toHaveLength(1)
     }
   })
 

@@ -1,0 +1,78 @@
+/** The memory for the response to one write, from before the write until the response is built. */
+
+import { sizeText } from '../../../base/amounts.ts'
+import { STATUS, StatusError } from '../../../rpc/status.ts'
+import { checkNotCancelled, type Caller } from '../../caller.ts'
+
+/** A response up to this size needs no reservation. It is counted once it is finished. */
+const SMALL_BYTES = 2 * 1024 * 1024
+/** A response waits this long for others to drain, and for a garbage collection. */
+const WAIT_MS = 3000
+
+export class ResponseRoom {
+  /** Whether the write has taken effect. */
+  isApplied = false
+  readonly #caller: Caller
+  readonly #longestBytes: number
+  #charged = { expected: 0, work: 0 }
+
+  constructor(caller: Caller, longestBytes: number) {
+    this.#caller = caller
+    this.#longestBytes = longestBytes
+  }
+
+  /** Throws a StatusError if a response of this size can never fit. */
+  check(bytes: number): void {
+    if (bytes > this.#longestBytes) throw this.#refusal(`over ${sizeText(this.#longestBytes)}`)
+  }
+
+  /**
+   * Makes room for a response of `bytes`, of which `builtBytes` are in memory. Rejects with a
+   * StatusError if there is none.
+   */
+  async reserve(bytes: number, builtBytes: number): Promise<void> {
+    this.check(bytes)
+    if (bytes <= SMALL_BYTES) return
+    const reservedBytes = this.#charged.expected + this.#charged.work
+    const wantedBytes = Math.max(reservedBytes, (this.#caller.copies ?? 1) * bytes)
+    const take = (): void => this.#charge(wantedBytes - builtBytes, builtBytes)
+    if (wantedBytes === reservedBytes) return take()
+    if (await this.#awaitRoom(wantedBytes - reservedBytes, take)) return
+    checkNotCancelled(this.#caller)
+    throw this.#refusal(sizeText(bytes))
+  }
+
+  release(): void {
+    this.#charge(0, 0)
+  }
+
+  /** Calls `take` in the turn in which there is room. Resolves with false if none has come. */
+  #awaitRoom(bytes: number, take: () => void): Promise<boolean> {
+    const { account } = this.#caller
+    if (account === undefined) return Promise.resolve(true)
+    const endMs = account.governor.runMs + WAIT_MS
+    return new Promise((resolve) => {
+      const attempt = (): boolean => {
+        const hasRoom = account.hasRoom(bytes)
+        if (!hasRoom && !this.#caller.cancelled && account.governor.runMs < endMs) return false
+        if (hasRoom) take()
+        resolve(hasRoom)
+        return true
+      }
+      if (!attempt()) account.retry(attempt)
+    })
+  }
+
+  #charge(expected: number, work: number): void {
+    this.#caller.account?.adjust('expected', expected - this.#charged.expected)
+    this.#caller.account?.adjust('work', work - this.#charged.work)
+    this.#charged = { expected, work }
+  }
+
+  #refusal(size: string): StatusError {
+    const text = this.isApplied
+      ? `the write has taken effect, but its response (${size}) does not fit into the member's memory`
+      : `nothing was written, because the values that the request reads (${size}) would not fit into the member's memory: write in parts, or without prev_kv`
+    return new StatusError(STATUS.RESOURCE_EXHAUSTED, `etcdserver: ${text}`)
+  }
+}
