@@ -11,7 +11,6 @@ import type { ProgressPort } from '../base/progress.ts'
 import { reasonOf } from '../base/reason.ts'
 import { savedText, schemeOf, type BackupStore } from './stores/backup-store.ts'
 import { headOf, listWithRecords, readCatalog, type Catalog } from './chain/catalog.ts'
-import { checksumOf } from './chain/chain-check.ts'
 import { randomId } from './chain/chain-names.ts'
 import {
   parsePlainName,
@@ -126,7 +125,7 @@ export class BackupJob {
           last !== undefined && cause === undefined
             ? last
             : await beginTimeline(store, catalog, { clusterId, chainId: newId() }, revision, cause)
-        const checksum = checksumOf(summary.lastRecords)
+        const checksum = summary.last?.checksum
         const position = { clusterId, timeMs, chainId, revision, checksum }
         await store.write(positionName(position), Buffer.alloc(0))
         touch(path)

@@ -1,7 +1,13 @@
 /** The cluster and the clock, as a backup sees them, and the state that it reports. */
 
 import type { AuthState } from '../auth/auth-state.ts'
-import type { FeedBatch, FeedOptions, FeedPosition } from '../client/revision-feed.ts'
+import type {
+  FeedBatch,
+  FeedChange,
+  FeedOptions,
+  FeedPosition,
+  RevisionSlice,
+} from '../client/revision-feed.ts'
 import type { Position } from './chain/position.ts'
 
 export interface BackupSource {
@@ -41,10 +47,15 @@ export interface SourcePosition {
 }
 
 /** Only a backup inside the server gets the optional fields. */
-export interface SourceBatch extends FeedBatch {
+export interface SourceBatch extends Pick<FeedBatch, 'revision' | 'sourceRevision'> {
+  readonly revisions: readonly SourceSlice[]
   /** Replaces `revisions`. */
   readonly packed?: PackedRevisions
   readonly stamps?: readonly StampRun[]
+}
+
+export interface SourceSlice extends Omit<RevisionSlice, 'changes'> {
+  readonly changes: readonly Pick<FeedChange, 'record' | 'lease'>[]
 }
 
 /** The revisions up to a batch's last one, in the form of the log. */
@@ -52,21 +63,14 @@ export interface PackedRevisions {
   readonly length: number
   /** A MessagePack array of records for each revision. The next batch overwrites it. */
   readonly bytes: Uint8Array
-  readonly lastRecords: readonly Uint8Array[]
+  /** Views of `bytes`. */
+  readonly lastRecords: Iterable<Uint8Array>
   /** The leases of all records. */
   readonly leases: readonly bigint[]
 }
 
 /** The server's own time and user of some revisions. The user is null for the expiry of a lease. */
 export type StampRun = readonly [first: number, last: number, timeMs: number, user: string | null]
-
-/** Returns the records of the batch's last revision, if it has any. */
-export function lastRecordsOf({
-  packed,
-  revisions,
-}: SourceBatch): readonly Uint8Array[] | undefined {
-  return packed?.lastRecords ?? revisions.at(-1)?.changes.map(({ record }) => record)
-}
 
 export interface BackupClock {
   /** Unix milliseconds, which may jump. They label the files and never order two timelines. */

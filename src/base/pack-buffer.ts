@@ -37,8 +37,13 @@ export class PackBuffer {
 
   /** Starts an array, whose items must follow. */
   arrayHead(length: number): void {
-    if (length > LONGEST_FIX) this.#head(ARRAY_32, length)
+    if (length > LONGEST_FIX) this.longArrayHead(length)
     else this.#byte(FIXARRAY + length)
+  }
+
+  /** Like `arrayHead`, but always with a 32-bit count. */
+  longArrayHead(length: number): void {
+    this.#head(ARRAY_32, length)
   }
 
   /** Starts a map, whose keys and values must follow. */

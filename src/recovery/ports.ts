@@ -4,10 +4,11 @@ import type { ClusterRole, Signature } from '../backup/ownership/member-notes.ts
 import type { MemberPolls } from '../backup/sources/member-polls.ts'
 import type { Remote } from '../backup/sources/port-calls.ts'
 import type { TailCalls } from '../backup/sources/revision-tail.ts'
+import type { ChangeCalls } from '../backup/sources/stored-changes.ts'
 import type { BackupReport, PlaceUse } from '../codec/generated/quoratepb.ts'
 import type { KnownRepository } from '../server/apply/known-repositories.ts'
 
-export interface MemberCalls extends MemberPolls, TailCalls {
+export interface MemberCalls extends MemberPolls, TailCalls, ChangeCalls {
   facts(): OwnFacts
   /** Like `facts`, after a linearizable read. Undefined without a quorum. */
   confirmedFacts(): Promise<OwnFacts | undefined>

@@ -72,6 +72,8 @@ export interface MemberView {
   readonly quotaBackendBytes: number
   /** Whether the start has ended. Until then, the client port holds requests. */
   readonly hasStarted: () => boolean
+  /** Resolves once all sweeps have written their records, or the sweeper is paused. */
+  readonly sweepsWritten: () => Promise<void>
   /** Registers a listener for every new revision. It runs while the entry is applied. */
   readonly onCommit: (listener: (commit: Commit) => void) => void
 }

@@ -93,6 +93,7 @@ export class MemberServer {
       quotaBackendBytes,
       meter: parts.services.usage.meter,
       hasStarted: () => this.#isCaughtUp,
+      sweepsWritten: () => parts.upkeep.sweeper.until(() => !parts.applier.store.hasPendingSweeps),
       onCommit,
     }
     this.#options = options

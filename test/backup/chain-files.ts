@@ -2,7 +2,12 @@
 
 import type { BackupStore } from '../../src/backup/stores/backup-store.ts'
 import { logFile, pointFile, type ChainId } from '../../src/backup/chain/chain-names.ts'
-import { LogEncoder, type LogBody, type LogEntry } from '../../src/backup/chain/log-format.ts'
+import {
+  decodeLog,
+  LogEncoder,
+  type LogBody,
+  type LogEntry,
+} from '../../src/backup/chain/log-format.ts'
 import type { Position } from '../../src/backup/chain/position.ts'
 import { keyFromText } from '../../src/base/key.ts'
 import { encodeFields } from '../../src/mvcc/kv.ts'
@@ -14,6 +19,15 @@ export function encodeLog({ name, usersVersion, entries }: LogBody): Buffer {
   const encoder = new LogEncoder()
   for (const entry of entries) encoder.add(entry)
   return encoder.finish(name, usersVersion)
+}
+
+/** Returns a file's revisions by number, with their records as arrays. */
+export function revisionsOf(name: string, bytes: Buffer): [number, Uint8Array[]][] {
+  return decodeLog(name, bytes)
+    .entries.filter((entry) => entry.type === 'revisions')
+    .flatMap(({ first, revisions }) =>
+      revisions.map((records, at): [number, Uint8Array[]] => [first + at, [...records]]),
+    )
 }
 
 export class ChainFiles {

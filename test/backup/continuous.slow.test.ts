@@ -272,7 +272,7 @@ describe('a continuous backup starts a new chain and shows the gap', () => {
       const body = decodeLog(name, readFileSync(join(folder, name)))
       const entries = body.entries.map((entry) => {
         if (entry.type !== 'revisions') return entry
-        return { ...entry, revisions: entry.revisions.map((records) => records.slice(0, 1)) }
+        return { ...entry, revisions: entry.revisions.map((records) => [...records].slice(0, 1)) }
       })
       writeFileSync(join(folder, name), encodeLog({ ...body, entries }))
     }

@@ -4,13 +4,14 @@ import { expect, test, vi } from 'vitest'
 import { readChain } from '../../src/backup/chain/catalog.ts'
 import { LogReader } from '../../src/backup/chain/log-reader.ts'
 import { readLog } from '../../src/backup/chain/point-reader.ts'
+import { temporaryDirectory } from '../support/storage/storage.ts'
 import { CHAIN, ChainFiles } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'
 
 const FILES = 20
 
 async function logWithFilesOf(bytes: number, count = FILES) {
-  const store = new MemoryStore()
+  const store = new MemoryStore(await temporaryDirectory())
   const files = new ChainFiles(store)
   const base = files.position
   for (let n = 0; n < count; n++) await files.put(1000, String(n).padEnd(bytes, 'k'))
@@ -30,7 +31,9 @@ test.each([
 test('fetches at most 32 MiB ahead, however large the files are', async () => {
   const { store, chain, base } = await logWithFilesOf(17 * 2 ** 20, 3)
   const read = vi.spyOn(store, 'read')
-  await new LogReader(store, chain, base).entries().next()
+  const entries = new LogReader(store, chain, base).entries()
+  await entries.next()
+  await entries.return()
   expect(read).toHaveBeenCalledTimes(2)
 })
 

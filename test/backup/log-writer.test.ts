@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { pack } from 'msgpackr'
 import { expect, test } from 'vitest'
-import { decodeLog, stampsOf } from '../../src/backup/chain/log-format.ts'
+import { stampsOf } from '../../src/backup/chain/log-format.ts'
 import { FILE_BYTES, LogWriter } from '../../src/backup/continuous/log-writer.ts'
 import type { SourceBatch } from '../../src/backup/ports.ts'
 import { ZERO_KEY } from '../../src/base/key.ts'
-import { CHAIN, NINE } from './chain-files.ts'
+import { CHAIN, NINE, revisionsOf } from './chain-files.ts'
 import { MemoryStore } from './memory-store.ts'
 
 /** Reads the bytes only when `proceed` is called, like a slow disk. */
@@ -48,10 +48,7 @@ function batchOf(first: number, revisions: Uint8Array[][], isPacked: boolean): S
 }
 
 function revisionsIn({ files }: MemoryStore): unknown[] {
-  return [...files]
-    .flatMap(([name, bytes]) => decodeLog(name, bytes).entries)
-    .filter((entry) => entry.type === 'revisions')
-    .flatMap(({ first, revisions }) => revisions.map((records, at) => [first + at, records]))
+  return [...files].flatMap(([name, bytes]) => revisionsOf(name, bytes))
 }
 
 test('the files have every revision, although batches reuse their memory', async () => {

@@ -4,26 +4,24 @@
  * wrote, all records since the compaction, and the number of keys, which exposes a lost deletion.
  */
 
-import { crc32c } from '../../base/crc32c.ts'
 import { isRevisionMark, StoredFields } from '../../mvcc/kv.ts'
 import { decodeRevision } from '../../mvcc/revision.ts'
 import type { AddHistory } from '../../server/etcd-files/etcd-state.ts'
-import type { SmallFiles } from '../stores/backup-store.ts'
+import type { LogFiles } from '../stores/backup-store.ts'
 import { HistoryDigest } from './history-digest.ts'
 import { ChainDamage } from './log-reader.ts'
 import { readLog, readSnapshot, type PointSink, type SnapshotState } from './point-reader.ts'
 import type { Position } from './position.ts'
 import type { Chain } from './restorable-ranges.ts'
+import { checksumOf, RevisionTrace } from './revision-trace.ts'
 
 export interface SnapshotSummary {
   readonly state: SnapshotState
   readonly keys: number
   readonly digest: string
-  /** The records of its last revision, unless a compaction may have removed some. */
-  readonly lastRecords: readonly Uint8Array[] | undefined
-  /**
-   * The `checksumOf` the records of the probed revision, unless a compaction may have removed some.
-   */
+  /** Identifies its last revision, unless a compaction may have removed some of its records. */
+  readonly last: RevisionTrace | undefined
+  /** The `checksumOf` the probed revision, with the same exception. */
   readonly probed: number | undefined
 }
 
@@ -34,41 +32,37 @@ export interface SummaryOptions extends Partial<Pick<PointSink, 'add' | 'onRead'
   readonly signal?: AbortSignal | undefined
 }
 
-/** Identifies a revision by its last record. Returns undefined if the records are not known. */
-export function checksumOf(records: readonly Uint8Array[] | undefined): number | undefined {
-  const last = records?.at(-1)
-  return last === undefined ? undefined : crc32c(last) >>> 0
-}
-
 /** Reads a whole snapshot in slices. Throws a ChainDamage if it is damaged. */
 export async function summarize(
   path: string,
   { after = Infinity, probe, signal, add: pass, onRead }: SummaryOptions = {},
 ): Promise<SnapshotSummary> {
   const digest = new HistoryDigest(after)
-  let last: Uint8Array[] = []
+  let last = { revision: 0, trace: new RevisionTrace() }
   let probed: number | undefined
   const add: AddHistory = async (records, compactedRevision) => {
     signal?.throwIfAborted()
+    const endKey = records.at(-1)?.key
+    const revision = endKey ? decodeRevision(endKey).revision.main : last.revision
+    if (revision !== last.revision) last = { revision, trace: new RevisionTrace() }
     for (const { key, value } of records) {
-      const { main, sub } = decodeRevision(key).revision
-      if (sub === 0) last = []
-      if (!isRevisionMark(value)) last.push(value)
-      if (main === probe && main > compactedRevision) probed = checksumOf(last)
+      if (isRevisionMark(value)) continue
+      const { main } = decodeRevision(key).revision
+      if (main === revision) last.trace.add([value])
+      if (main === probe && main > compactedRevision) probed = checksumOf(value)
     }
     await digest.add(records, compactedRevision)
     await pass?.(records, compactedRevision)
   }
   const state = await readSnapshot(path, { add, onRead })
   if (typeof state === 'string') throw new ChainDamage(`the snapshot ${state}`, undefined)
-  const isWhole = state.revision > state.compactedRevision
-  const lastRecords = isWhole ? last.map((record) => Buffer.from(record)) : undefined
-  return { state, keys: digest.keys, digest: digest.text, lastRecords, probed }
+  const trace = state.revision > state.compactedRevision ? last.trace : undefined
+  return { state, keys: digest.keys, digest: digest.text, last: trace, probed }
 }
 
 /** Throws a ChainDamage, unless the log leads from `base` to the snapshot that `next` describes. */
 export async function checkLog(
-  store: SmallFiles,
+  store: LogFiles,
   chain: Chain,
   base: { readonly at: Position; readonly keys: number },
   next: SnapshotSummary,

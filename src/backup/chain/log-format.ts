@@ -9,9 +9,16 @@ import { Packr } from 'msgpackr'
 import { assert } from '../../base/assert.ts'
 import { PackBuffer } from '../../base/pack-buffer.ts'
 import type { PackedRevisions, StampRun } from '../ports.ts'
+import { LogBytes } from './log-bytes.ts'
+import { PackReader } from './pack-reader.ts'
+
+/** The records of one revision. If they come from a file, each is valid until the next is read. */
+export interface LoggedRecords extends Iterable<Uint8Array> {
+  readonly length: number
+}
 
 /** Consecutive revisions, each a list of stored records in the order of their sub-revisions. */
-export interface RevisionsEntry<Revisions = readonly (readonly Uint8Array[])[]> {
+export interface RevisionsEntry<Revisions = readonly LoggedRecords[]> {
   readonly type: 'revisions'
   readonly time: number
   /**
@@ -44,7 +51,9 @@ export interface UsersEntry {
 
 export type LogEntry = RevisionsEntry | LeasesEntry | UsersEntry
 
-export type NewEntry = LogEntry | RevisionsEntry<RevisionsEntry['revisions'] | PackedRevisions>
+export type NewRevisions = RevisionsEntry['revisions'] | Pick<PackedRevisions, 'length' | 'bytes'>
+
+export type NewEntry = LogEntry | RevisionsEntry<NewRevisions>
 
 export interface LogBody {
   /** The file's own name, which puts the name under the checksum. */
@@ -52,6 +61,11 @@ export interface LogBody {
   /** Changes with the users, so that a restarted backup knows whether it has the latest. */
   readonly usersVersion: string
   readonly entries: readonly LogEntry[]
+}
+
+/** The fields of a file that has nothing but one revision. */
+export interface LoneRevision extends Omit<LogBody, 'entries'> {
+  readonly entry: Omit<RevisionsEntry, 'type' | 'revisions'>
 }
 
 /** The message is a phrase that continues the file's name: "is damaged". */
@@ -64,6 +78,8 @@ const HEAD = Buffer.from(`quorate revisions ${VERSION}\n`)
 const HASH_BYTES = 32
 /** Space reserved for the header, so that `finish` can prepend it without copying the entries. */
 const HEADER_BYTES_MAX = 512
+/** The sizes of the two maps that `loneRevisionStart` opens and `loneRevisionEnd` completes. */
+const LONE_FIELDS = { body: 3, entry: 6 }
 const packer = new Packr({ useRecords: false, variableMapSize: true })
 
 /**
@@ -121,14 +137,40 @@ export class LogEncoder {
 
 /** Starts a map of `fields` and one more field: an array, whose encoded items must follow. */
 function startMap(output: PackBuffer, fields: object, arrayName: string, length: number): void {
-  const pairs = Object.entries(fields)
-  output.mapHead(pairs.length + 1)
-  for (const [name, value] of pairs) {
-    output.append(packer.pack(name))
-    output.append(packer.pack(value))
-  }
+  output.mapHead(Object.keys(fields).length + 1)
+  appendFields(output, fields)
   output.append(packer.pack(arrayName))
   output.arrayHead(length)
+}
+
+function appendFields(output: PackBuffer, fields: object): void {
+  for (const part of Object.entries(fields).flat(1)) output.append(packer.pack(part))
+}
+
+/**
+ * Returns the bytes before the records of a lone revision. The other fields follow the records,
+ * because they are known only then. The result has the same size for any `count`.
+ */
+export function loneRevisionStart(count: number): Buffer {
+  const output = new PackBuffer()
+  output.append(HEAD)
+  output.mapHead(LONE_FIELDS.body)
+  output.append(packer.pack('entries'))
+  output.arrayHead(1)
+  output.mapHead(LONE_FIELDS.entry)
+  output.append(packer.pack('revisions'))
+  output.arrayHead(1)
+  output.longArrayHead(count)
+  return output.bytes
+}
+
+/** Returns the bytes between the records and the hash. */
+export function loneRevisionEnd({ entry, name, usersVersion }: LoneRevision): Buffer {
+  const { time, afterMs, first, stampRuns } = entry
+  const output = new PackBuffer()
+  appendFields(output, { type: 'revisions', time, afterMs, first, stampRuns })
+  appendFields(output, { name, usersVersion })
+  return output.bytes
 }
 
 /** Returns the run of each of the entry's revisions. */
@@ -145,16 +187,52 @@ export function stampsOf({
 
 /** The records are views of `bytes`. */
 export function decodeLog(name: string, bytes: Buffer): LogBody {
-  const end = Math.max(0, bytes.length - HASH_BYTES)
-  const hash = createHash('sha256').update(bytes.subarray(0, end)).digest()
-  const [, version] = /^quorate revisions (\d+)\n/.exec(bytes.toString('latin1', 0, 32)) ?? []
-  if (version === undefined || !hash.equals(bytes.subarray(end))) {
-    throw new LogFormatError('is damaged: its checksum does not match')
-  }
+  const hash = createHash('sha256').update(bytes.subarray(0, -HASH_BYTES)).digest()
+  return decodeHashed(name, new LogBytes(bytes), hash)
+}
+
+/** Like `decodeLog`, but yields while it checks the hash. */
+export async function decodeLargeLog(name: string, bytes: LogBytes): Promise<LogBody> {
+  return decodeHashed(name, bytes, await bytes.sha256(bytes.size - HASH_BYTES))
+}
+
+function decodeHashed(name: string, bytes: LogBytes, hash: Buffer): LogBody {
+  const end = bytes.size - HASH_BYTES
+  const isIntact = end >= 0 && hash.equals(bytes.view(end, HASH_BYTES))
+  const start = isIntact ? bytes.view(0, HASH_BYTES).toString('latin1') : ''
+  const [, version] = /^quorate revisions (\d+)\n/.exec(start) ?? []
+  if (version === undefined) throw new LogFormatError('is damaged: its checksum does not match')
   if (Number(version) !== VERSION) {
     throw new LogFormatError(`has format ${version}, which needs a later release of Quorate`)
   }
-  const body = packer.unpack(bytes.subarray(HEAD.length, end)) as LogBody
+  const reader = new PackReader(bytes, HEAD.length)
+  const readEntry = (): unknown => reader.map('revisions', () => readRecords(reader))
+  const body = reader.map('entries', readEntry) as LogBody
   if (body.name !== name) throw new LogFormatError(`has the contents of ${body.name}`)
   return body
+}
+
+/** Moves past a revision. The result reads its records on demand, so they need no objects now. */
+export function readRecords(reader: PackReader): LoggedRecords {
+  const length = reader.length()
+  const records = new PackedRecords(reader.bytes, reader.at, length)
+  reader.skip(length)
+  return records
+}
+
+class PackedRecords implements LoggedRecords {
+  readonly length: number
+  readonly #bytes: LogBytes
+  readonly #at: number
+
+  constructor(bytes: LogBytes, at: number, length: number) {
+    this.#bytes = bytes
+    this.#at = at
+    this.length = length
+  }
+
+  *[Symbol.iterator](): Generator<Uint8Array> {
+    const reader = new PackReader(this.#bytes, this.#at)
+    for (let left = this.length; left > 0; left--) yield reader.binary()
+  }
 }

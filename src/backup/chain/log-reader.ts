@@ -2,10 +2,11 @@
 
 import { crc32c } from '../../base/crc32c.ts'
 import { isNotFound } from '../../storage/failure.ts'
-import type { SmallFiles } from '../stores/backup-store.ts'
+import type { LogFiles } from '../stores/backup-store.ts'
 import { readChain } from './catalog.ts'
 import type { LogFile } from './chain-names.ts'
-import { decodeLog, LogFormatError, type LogEntry, type RevisionsEntry } from './log-format.ts'
+import { LogFormatError, type LogEntry, type RevisionsEntry } from './log-format.ts'
+import { openLog, type OpenLog } from './log-opening.ts'
 import { missingLogName } from './log-walk.ts'
 import { furthest, isBeyond, type Position } from './position.ts'
 import { rejectionAfter, type Chain } from './restorable-ranges.ts'
@@ -29,10 +30,10 @@ const AHEAD_LARGEST_FILES = 4
 const AHEAD_BYTES_MIN = 1024 * 1024
 const AHEAD_BYTES_MAX = 32 * 1024 * 1024
 
-type Fetched = { readonly bytes: Buffer } | { readonly error: unknown }
+type Fetched = { readonly log: OpenLog } | { readonly error: unknown }
 
 export class LogReader {
-  readonly #store: SmallFiles
+  readonly #store: LogFiles
   readonly #base: Position
   readonly #aheadBytes: number
   #chain: Chain
@@ -44,7 +45,7 @@ export class LogReader {
   readonly #damaged: { readonly file: LogFile; readonly phrase: string }[] = []
 
   /** Fetches files ahead until they exceed `aheadBytes`. */
-  constructor(store: SmallFiles, chain: Chain, base: Position, aheadBytes = AHEAD_BYTES_MAX) {
+  constructor(store: LogFiles, chain: Chain, base: Position, aheadBytes = AHEAD_BYTES_MAX) {
     this.#aheadBytes = aheadBytes
     this.#store = store
     this.#chain = chain
@@ -55,6 +56,7 @@ export class LogReader {
   /**
    * Yields the entries file by file, with each revision after the base once. Throws a ChainDamage.
    * An entry that ends with the base has no revisions left, but shows how late the base was logged.
+   * The records are readable until the next iteration, and the caller must end the generator.
    */
   async *entries(): AsyncGenerator<readonly LogEntry[], void> {
     const end = this.#chain.log.reduce((last, { to }) => furthest(last, to), this.#base)
@@ -76,19 +78,32 @@ export class LogReader {
       repeatedAfter[i] = Math.min(repeatedAfter[i] ?? 0, repeatedAfter[i + 1] ?? 0)
     }
     const fetches = new Map<LogFile, Promise<Fetched>>()
-    for (const [index, file] of files.entries()) {
-      if (this.#isNew(file) && !isBeyond(file.from, this.#reached)) {
-        this.#fetchAhead(files.slice(index, index + AHEAD_FILES), fetches)
-        const entries = this.#entriesOf(file, await fetches.get(file))
-        const accepted: LogEntry[] = []
-        try {
-          if (entries) this.#accept(file, entries, repeatedAfter[index + 1] ?? 0, accepted)
-        } finally {
-          // The reader's target may lie before the damage.
-          yield accepted
+    try {
+      for (const [index, file] of files.entries()) {
+        if (this.#isNew(file) && !isBeyond(file.from, this.#reached)) {
+          this.#fetchAhead(files.slice(index, index + AHEAD_FILES), fetches)
+          yield* this.#read(file, await fetches.get(file), repeatedAfter[index + 1] ?? 0)
         }
+        await closeFetched(fetches.get(file))
+        fetches.delete(file)
       }
-      fetches.delete(file)
+    } finally {
+      await Promise.all(Array.from(fetches.values(), closeFetched))
+    }
+  }
+
+  async *#read(
+    file: LogFile,
+    fetched: Fetched | undefined,
+    repeatedAfter: number,
+  ): AsyncGenerator<readonly LogEntry[], void> {
+    const entries = await this.#entriesOf(file, fetched)
+    const accepted: LogEntry[] = []
+    try {
+      if (entries) this.#accept(file, entries, repeatedAfter, accepted)
+    } finally {
+      // The reader's target may lie before the damage.
+      yield accepted
     }
   }
 
@@ -103,7 +118,7 @@ export class LogReader {
     let bytesAhead = 0
     for (const file of files) {
       if (!fetches.has(file)) {
-        const reading = this.#store.read(file.name).then((bytes) => ({ bytes }))
+        const reading = openLog(this.#store, file).then((log) => ({ log }))
         fetches.set(
           file,
           reading.catch((error: unknown) => ({ error })),
@@ -115,10 +130,13 @@ export class LogReader {
   }
 
   /** Returns undefined for a file that is damaged or gone. Another may cover the same revisions. */
-  #entriesOf(file: LogFile, fetched: Fetched | undefined): readonly LogEntry[] | undefined {
+  async #entriesOf(
+    file: LogFile,
+    fetched: Fetched | undefined,
+  ): Promise<readonly LogEntry[] | undefined> {
     try {
       if (fetched !== undefined && 'error' in fetched) throw fetched.error
-      return fetched && decodeLog(file.name, fetched.bytes).entries
+      return fetched && (await fetched.log.decode()).entries
     } catch (error) {
       if (error instanceof LogFormatError) this.#damaged.push({ file, phrase: error.message })
       else if (!isNotFound(error)) throw error
@@ -169,7 +187,8 @@ export class LogReader {
       const revision = first + index
       const known = index < repeated ? this.#checksums.get(revision) : undefined
       if (known === undefined && revision <= repeatedAfter) continue
-      const checksum = records.reduce((sum, record) => crc32c(record, sum), 0)
+      let checksum = 0
+      for (const record of records) checksum = crc32c(record, checksum)
       if (known !== undefined && known !== checksum) {
         const agreed = { revision: revision - 1, timeMs: this.#base.timeMs }
         throw this.#contradiction(file, `contradicts another file at revision ${revision}`, agreed)
@@ -191,4 +210,9 @@ export class LogReader {
     const name = missingLogName(this.#chain, reached)
     return new ChainDamage(`${this.#store.locationOf(name)} is missing`, reached)
   }
+}
+
+async function closeFetched(fetching: Promise<Fetched> | undefined): Promise<void> {
+  const fetched = await fetching
+  if (fetched !== undefined && 'log' in fetched) await fetched.log.close()
 }

@@ -11,7 +11,7 @@ import {
 } from '../../server/etcd-files/etcd-state.ts'
 import { SnapshotFile, type OnRead } from '../../server/etcd-files/snapshot-file.ts'
 import { isNotFound } from '../../storage/failure.ts'
-import type { BackupStore, SmallFiles } from '../stores/backup-store.ts'
+import type { BackupStore, LogFiles } from '../stores/backup-store.ts'
 import type { StampRun } from '../ports.ts'
 import { Ledger } from './ledger.ts'
 import { stampsOf, type LogEntry } from './log-format.ts'
@@ -59,7 +59,7 @@ export interface PointSink {
 const TTL_DELAY_MS = 60_000
 /** A stamp overrules the writer's clock if it is later by no more than this. */
 const SKEW_MS = 60_000
-const BATCH_RECORDS = 1024
+const BATCH = { records: 1024, bytes: 256 * 1024 }
 
 /** Returns the state without alarms. Throws a ChainDamage if the point cannot be reached. */
 export async function readPoint(
@@ -68,11 +68,26 @@ export async function readPoint(
   sink: PointSink,
 ): Promise<PointState> {
   const { state, timeMs } = await readBase(store, point, sink)
+  const base = { revision: state.revision, timeMs }
+  const log = point.chain && new LogReader(store, point.chain, base).entries()
+  try {
+    return await replayAfter(state, base, log, point, sink)
+  } finally {
+    await log?.return()
+  }
+}
+
+async function replayAfter(
+  state: EtcdState,
+  base: Position,
+  log: AsyncGenerator<readonly LogEntry[], void> | undefined,
+  point: Point,
+  sink: PointSink,
+): Promise<PointState> {
+  const { timeMs } = base
   sink.onRevision?.(state.revision, timeMs, undefined)
   const ledger = new Ledger(state, timeMs)
-  const base = { revision: state.revision, timeMs }
   const { chain } = point
-  const log = chain && new LogReader(store, chain, base).entries()
   const end = chain ? lastContactOf(chain, base) : base
   const lag = new LogLag(chain ? outagesOf({ chain, from: base, to: end }) : [])
   const replay = new Replay(base, state.compactedRevision, point, sink, { ledger, lag })
@@ -112,7 +127,7 @@ export async function readPoint(
 
 /** Passes on the log's records between two revisions, and returns the last one that it has. */
 export async function readLog(
-  store: SmallFiles,
+  store: LogFiles,
   chain: Chain,
   base: Position,
   revision: number,
@@ -236,6 +251,7 @@ class Replay {
   readonly #ledger: Ledger | undefined
   readonly #lag: LogLag | undefined
   #batch: BackendRecord[] = []
+  #batchBytes = 0
 
   constructor(
     base: Position,
@@ -285,15 +301,19 @@ class Replay {
         this.#sink.onRevision?.(this.revision + 1, entry.time, stamp)
         this.revision++
         let sub = 0
-        for (const value of records) {
-          const key = encodeRevisionParts(this.revision, sub++, isTombstoneRecord(value))
-          if (this.#batch.push({ key, value }) >= BATCH_RECORDS) await this.flush()
-        }
+        for (const record of records) if (this.#push(record, sub++)) await this.flush()
       }
     }
-    // A record keeps its whole file in memory.
     await this.flush()
     return []
+  }
+
+  /** Copies the record, which the next may overwrite. Returns whether the batch is full. */
+  #push(record: Uint8Array, sub: number): boolean {
+    const key = encodeRevisionParts(this.revision, sub, isTombstoneRecord(record))
+    this.#batch.push({ key, value: Buffer.from(record) })
+    this.#batchBytes += record.length
+    return this.#batch.length >= BATCH.records || this.#batchBytes >= BATCH.bytes
   }
 
   /**
@@ -310,6 +330,7 @@ class Replay {
   flush(): Promise<void> {
     const batch = this.#batch
     this.#batch = []
+    this.#batchBytes = 0
     return this.#sink.add(batch, this.#compactedRevision)
   }
 }

@@ -5,7 +5,7 @@
 
 import { assert } from '../../base/assert.ts'
 import { SerialQueue } from '../../base/serial-queue.ts'
-import type { SmallFiles } from '../stores/backup-store.ts'
+import type { LogFiles } from '../stores/backup-store.ts'
 import { headOf } from '../chain/catalog.ts'
 import { randomId } from '../chain/chain-names.ts'
 import { timeText } from '../chain/position.ts'
@@ -42,7 +42,7 @@ const FINAL_STEPS = 2
 
 export class ContinuousBackup {
   readonly #parts: ContinuousParts
-  readonly #files: SmallFiles
+  readonly #files: LogFiles
   readonly #failures: FailureLog
   readonly #schedule: SnapshotSchedule
   readonly #saver: SnapshotSaver
@@ -279,6 +279,7 @@ export class ContinuousBackup {
         fileBytes: this.#parts.fileBytes,
         store: this.#files,
         writer: this.#newId(),
+        newId: this.#newId,
         failures: this.#failures,
       },
       { ...start, chain: { clusterId, chainId } },

@@ -1,7 +1,6 @@
 /** Logs the source's leases: a watch brings neither their TTLs nor the leases without keys. */
 
-import type { RevisionSlice } from '../../client/revision-feed.ts'
-import type { BackupSource } from '../ports.ts'
+import type { BackupSource, SourceSlice } from '../ports.ts'
 import type { LogWriter } from './log-writer.ts'
 
 /** The number of leases asked about before their TTLs are logged. */
@@ -29,7 +28,7 @@ export class LeaseTracker {
   /**
    * Asks for new leases' TTLs at once, while they still exist. After a failure, `poll` asks again.
    */
-  notice(revisions: readonly RevisionSlice[], others: readonly bigint[] = []): void {
+  notice(revisions: readonly SourceSlice[], others: readonly bigint[] = []): void {
     for (const lease of others) if (!this.#known.has(lease)) this.#unknown.add(lease)
     for (const { changes } of revisions) {
       for (const { lease } of changes) {

@@ -25,18 +25,20 @@ export async function mergeLog(
   fileBytes = FILE_BYTES,
 ): Promise<void> {
   const groups: Files[] = []
-  let untilMs = 0
+  let until = { revision: 0, timeMs: 0 }
   let groupBytes = 0
   let lastPeriod: number | undefined
   for (const file of files) {
-    if (file.to.timeMs <= untilMs) {
+    if (file.to.timeMs <= until.timeMs) {
       // Merging only adds files in a repository that keeps the parts.
       if (!(await store.remove(file.name))) return
       continue
     }
     const isSmall = file.kind === 'revisions' && file.bytes < fileBytes * SMALL_SHARE
     const period = isSmall ? periodOf(file.to.timeMs, nowMs) : undefined
-    const follows = period !== undefined && period === lastPeriod && file.from.timeMs === untilMs
+    // A large revision may lie between two files, under another writer's id.
+    const isNext = file.from.timeMs === until.timeMs && file.from.revision === until.revision
+    const follows = period !== undefined && period === lastPeriod && isNext
     groupBytes += file.bytes
     if (follows && groupBytes <= fileBytes) groups.at(-1)?.push(file)
     else {
@@ -44,7 +46,7 @@ export async function mergeLog(
       groupBytes = file.bytes
     }
     lastPeriod = period
-    untilMs = file.to.timeMs
+    until = file.to
   }
   for (const group of groups) await merge(store, group, onDamage)
 }

@@ -3,14 +3,21 @@
  * file always shows, even if it had no revisions.
  */
 
-import type { SmallFiles } from '../stores/backup-store.ts'
-import { logFile, type ChainId, type LogFile } from '../chain/chain-names.ts'
-import { LogEncoder, type LeasesEntry, type UsersEntry } from '../chain/log-format.ts'
-import type { Position } from '../chain/position.ts'
-import type { BackupClock, PackedRevisions, SourceBatch } from '../ports.ts'
+import type { LogFiles } from '../stores/backup-store.ts'
+import { logFile, randomId, type ChainId, type LogFile } from '../chain/chain-names.ts'
+import {
+  LogEncoder,
+  type LeasesEntry,
+  type NewRevisions,
+  type UsersEntry,
+} from '../chain/log-format.ts'
+import { furthest, isBeyond, type Position } from '../chain/position.ts'
+import { RevisionTrace } from '../chain/revision-trace.ts'
+import type { BackupClock, SourceBatch, SourceSlice, StampRun } from '../ports.ts'
+import { RevisionSpool } from './revision-spool.ts'
 
 export interface LogWriterParts {
-  readonly store: SmallFiles
+  readonly store: LogFiles
   readonly writeIntervalMs: number
   readonly clock: BackupClock
   /** The pause between two polls of the source, which sets the pace of the log. */
@@ -19,16 +26,26 @@ export interface LogWriterParts {
   readonly fileBytes?: number | undefined
   readonly chain: ChainId
   readonly writer: string
+  /** Returns 8 random hex digits. */
+  readonly newId?: () => string
   /** Once it aborts, a failed write is not repeated. */
   readonly signal: AbortSignal
   /** Runs after each attempt to write, with undefined for a success. */
   readonly onWrite: (error: unknown) => void
 }
 
+/** The fields of an entry that all revisions of a batch share. */
+interface BatchFields {
+  readonly afterMs: number
+  readonly stampRuns?: readonly StampRun[]
+}
+
 /** At this size a file is written at once, and the source waits until it is. */
 export const FILE_BYTES = 8 * 1024 * 1024
 /** Only smaller files are merged and remembered: otherwise a busy log would be written twice. */
 export const SMALL_SHARE = 1 / 8
+/** A revision that comes in slices gets a file of its own at this size, or at that of a full file. */
+const SPOOL_BYTES = 2 * 1024 * 1024
 /** The source reports its progress twice per poll, so this many polls without it are an outage. */
 const OUTAGE_POLLS = 3
 /** An idle source gets a file after this many polls, which proves that nothing has happened. */
@@ -42,6 +59,8 @@ export class LogWriter {
   /** Everything up to here is durable. */
   stored: Position
   received: Position
+  /** Identifies the revision of `received`, if it is known. */
+  last: RevisionTrace | undefined
   readonly #parts: LogWriterParts
   /** At least a second, so that a busy event loop does not look like an outage. */
   readonly #paceMs: number
@@ -51,9 +70,11 @@ export class LogWriter {
   #encoder = new LogEncoder()
   /** The files that are complete but not yet written, in order. */
   readonly #sealed: { file: LogFile; bytes: Uint8Array; usersVersion: string }[] = []
+  /** The revision after `received`, while its slices arrive. */
+  #unfinished: RevisionSpool | undefined
   #writing: Promise<void> = Promise.resolve()
 
-  constructor(parts: LogWriterParts, from: Position, usersVersion: string) {
+  constructor(parts: LogWriterParts, from: Position, usersVersion: string, last?: RevisionTrace) {
     this.#parts = parts
     this.#paceMs = Math.max(parts.pollMs, 1000)
     this.#fileBytes = parts.fileBytes ?? FILE_BYTES
@@ -61,6 +82,7 @@ export class LogWriter {
     this.storedUsersVersion = usersVersion
     this.stored = from
     this.received = from
+    this.last = last
     this.#from = from
   }
 
@@ -74,32 +96,41 @@ export class LogWriter {
   }
 
   /**
-   * Records contact to the source, with any new revisions, of which it had none at `afterMs`.
-   * Resolves when there is room for more.
+   * Adds revisions of which the source had none at `afterMs`. Resolves when there is room for more.
+   * Rejects if a large revision cannot be stored; the source must then continue after `received`.
    */
-  async addRevisions(batch: SourceBatch, afterMs: number): Promise<void> {
-    const { revisions: whole, packed, stamps } = batch
-    const stamped = stamps && { stampRuns: stamps }
-    const append = async (last: number, revisions: Uint8Array[][] | PackedRevisions) => {
-      const time = this.#entryTime()
-      const first = last + 1 - revisions.length
-      this.#encoder.add({ type: 'revisions', time, afterMs, first, revisions, ...stamped })
-      this.received = { revision: last, timeMs: time }
-      if (this.isFull) await this.flush()
-    }
-    // Even a batch without revisions shows that the source was in contact.
-    this.#entryTime()
-    if (packed !== undefined) return append(batch.revision, packed)
-    const revisions: Uint8Array[][] = []
+  async addRevisions(
+    { revisions: slices, packed, stamps }: SourceBatch,
+    afterMs: number,
+  ): Promise<void> {
+    const fields = { afterMs, ...(stamps && { stampRuns: stamps }) }
+    if (packed) return this.#append(packed, new RevisionTrace().add(packed.lastRecords), fields)
+    const whole: Uint8Array[][] = []
     let bytes = 0
-    for (const one of whole) {
-      revisions.push(one.changes.map(({ record }) => record))
-      for (const { record } of one.changes) bytes += record.length
-      if (one !== whole.at(-1) && this.#encoder.size + bytes < this.#fileBytes) continue
-      await append(one.revision, revisions.splice(0))
+    for (const [index, slice] of slices.entries()) {
+      if (slice.firstSub === 0 && this.#unfinished) await this.dropUnfinished()
+      const records = slice.changes.map(({ record }) => record)
+      if (isWhole(slice)) {
+        whole.push(records)
+        for (const { length } of records) bytes += length
+        if (isWhole(slices[index + 1]) && this.#encoder.size + bytes < this.#fileBytes) continue
+        await this.#append(whole.splice(0), new RevisionTrace().add(records), fields)
+        bytes = 0
+      } else await this.#addSlice(records, slice.isLast, fields)
       if (this.#parts.signal.aborted) return
-      bytes = 0
     }
+  }
+
+  /** Forgets the slices of a revision that has not ended. */
+  async dropUnfinished(): Promise<void> {
+    const spool = this.#unfinished
+    this.#unfinished = undefined
+    await spool?.close()
+  }
+
+  /** Records that the source has no new revisions. */
+  addContact(): void {
+    this.#entryTime()
   }
 
   add(entry: Omit<LeasesEntry, 'time'> | Omit<UsersEntry, 'time'>): void {
@@ -127,10 +158,65 @@ export class LogWriter {
     this.#addOutage(Math.max(this.#parts.clock.wallMs(), this.received.timeMs + 1))
   }
 
-  /** Returns the time for a new entry. It never goes back, and no file is without duration. */
-  #entryTime(): number {
+  async #append(revisions: NewRevisions, last: RevisionTrace, fields: BatchFields): Promise<void> {
+    const time = this.#entryTime()
+    const { revision } = this.received
+    this.#encoder.add({ type: 'revisions', time, ...fields, first: revision + 1, revisions })
+    this.received = { revision: revision + revisions.length, timeMs: time }
+    this.last = last
+    if (this.isFull) await this.flush()
+  }
+
+  async #addSlice(records: Uint8Array[], isLast: boolean, fields: BatchFields): Promise<void> {
+    const { store, writer } = this.#parts
+    const spool = (this.#unfinished ??= new RevisionSpool(
+      store,
+      this.#fileOf('revisions', writer, this.received).name,
+      Math.min(this.#fileBytes, SPOOL_BYTES),
+    ))
+    await spool.add(records)
+    if (!isLast) return
+    const packed = spool.inMemory()
+    await (packed ? this.#append(packed, spool.trace, fields) : this.#storeAlone(spool, fields))
+    await this.dropUnfinished()
+  }
+
+  /**
+   * Stores a large revision as another writer would. Leases and users can then be logged meanwhile,
+   * and a failed attempt that has left its file after all is only an overlap.
+   */
+  async #storeAlone(spool: RevisionSpool, fields: BatchFields): Promise<void> {
+    const nowMs = this.#noteOutage()
+    this.#seal('revisions')
+    const { usersVersion, received: from } = this
+    const to = { revision: from.revision + 1, timeMs: Math.max(nowMs, from.timeMs + 1) }
+    const { name } = this.#fileOf('revisions', (this.#parts.newId ?? randomId)(), to)
+    if (!(await this.#flushUpTo(from))) return
+    const entry = { time: to.timeMs, first: to.revision, ...fields }
+    await spool.store({ name, usersVersion, entry })
+    this.#seal('revisions')
+    const { received: meanwhile } = this
+    this.#from = this.received = furthest(meanwhile, to)
+    this.last = spool.trace
+    if (await this.#flushUpTo(meanwhile)) this.stored = furthest(this.stored, to)
+  }
+
+  /** Resolves with false if the signal has ended the attempts. */
+  async #flushUpTo(position: Position): Promise<boolean> {
+    await this.flush()
+    return !isBeyond(position, this.stored)
+  }
+
+  /** Logs the time since the last contact as an outage if it is long. Returns the present time. */
+  #noteOutage(): number {
     const nowMs = this.#parts.clock.wallMs()
     if (nowMs - this.received.timeMs > OUTAGE_POLLS * this.#paceMs) this.#addOutage(nowMs - 1)
+    return nowMs
+  }
+
+  /** Returns the time for a new entry. It never goes back, and no file is without duration. */
+  #entryTime(): number {
+    const nowMs = this.#noteOutage()
     const timeMs = Math.max(nowMs, this.received.timeMs, this.#from.timeMs + 1)
     this.received = { ...this.received, timeMs }
     return timeMs
@@ -144,12 +230,15 @@ export class LogWriter {
 
   #seal(kind: LogFile['kind']): void {
     if (this.received.timeMs === this.#from.timeMs) return
-    const { chain, writer } = this.#parts
-    const file = logFile({ ...chain, writer, kind, from: this.#from, to: this.received })
+    const file = this.#fileOf(kind, this.#parts.writer, this.received)
     const { usersVersion } = this
     this.#sealed.push({ file, bytes: this.#encoder.finish(file.name, usersVersion), usersVersion })
     this.#from = this.received
     this.#encoder = new LogEncoder()
+  }
+
+  #fileOf(kind: LogFile['kind'], writer: string, to: Position): LogFile {
+    return logFile({ ...this.#parts.chain, writer, kind, from: this.#from, to })
   }
 
   async #drain(): Promise<void> {
@@ -168,4 +257,8 @@ export class LogWriter {
       }
     }
   }
+}
+
+function isWhole(slice: SourceSlice | undefined): boolean {
+  return slice?.firstSub === 0 && slice.isLast
 }

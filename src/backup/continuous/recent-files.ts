@@ -1,10 +1,10 @@
 /** Remembers a writer's newest small log files, so that merging them downloads nothing. */
 
-import { schemeOf, type BackupStore, type SmallFiles } from '../stores/backup-store.ts'
+import { schemeOf, type BackupStore, type LogFiles } from '../stores/backup-store.ts'
 import { FILE_BYTES, SMALL_SHARE } from './log-writer.ts'
 
 /** Keeps as many bytes as one merged file has. */
-export function withRecentFiles(store: BackupStore, fileBytes = FILE_BYTES): SmallFiles {
+export function withRecentFiles(store: BackupStore, fileBytes = FILE_BYTES): LogFiles {
   // The kernel caches a folder's files.
   if (schemeOf(store.location) === undefined) return store
   const recent = new Map<string, Buffer>()
@@ -16,6 +16,9 @@ export function withRecentFiles(store: BackupStore, fileBytes = FILE_BYTES): Sma
   return {
     list: (prefix) => store.list(prefix),
     locationOf: (name) => store.locationOf(name),
+    withScratch: (name, use) => store.withScratch(name, use),
+    store: (name, path) => store.store(name, path),
+    withFile: (name, use) => store.withFile(name, use),
     read: async (name) => recent.get(name) ?? store.read(name),
     async write(name, contents) {
       await store.write(name, contents)

@@ -1,23 +1,22 @@
 /** Records one chain: follows the source, polls its leases, and writes the log. */
 
 import { FeedBreak } from '../../client/revision-feed.ts'
-import { RevisionMark } from '../../client/revision-mark.ts'
 import { CLOCK_TOLERANCE_MS } from '../../server/apply/revision-stamps.ts'
-import type { SmallFiles } from '../stores/backup-store.ts'
-import { checksumOf } from '../chain/chain-check.ts'
+import type { LogFiles } from '../stores/backup-store.ts'
 import type { ChainId } from '../chain/chain-names.ts'
 import { usersEntry } from '../chain/ledger.ts'
 import { isBeyond, type Position } from '../chain/position.ts'
+import type { RevisionTrace } from '../chain/revision-trace.ts'
 import type { Break, Tip } from '../timelines/timeline-start.ts'
-import { lastRecordsOf, type BackupClock, type BackupSource, type CurrentUsers } from '../ports.ts'
+import type { BackupClock, BackupSource, CurrentUsers, SourceBatch } from '../ports.ts'
 import type { FailureLog } from './failure-log.ts'
 import { LeaseTracker } from './lease-tracker.ts'
 import { LogWriter, type LogWriterParts } from './log-writer.ts'
 
-export interface RecorderParts extends Pick<LogWriterParts, 'fileBytes'> {
+export interface RecorderParts extends Pick<LogWriterParts, 'fileBytes' | 'newId'> {
   readonly source: BackupSource
   readonly clock: BackupClock
-  readonly store: SmallFiles
+  readonly store: LogFiles
   readonly writeIntervalMs: number
   readonly writer: string
   readonly failures: FailureLog
@@ -30,8 +29,8 @@ export interface RecorderParts extends Pick<LogWriterParts, 'fileBytes'> {
 export interface RecorderStart {
   readonly chain: ChainId
   readonly position: Position
-  /** The records of the position's revision, unless it has been compacted. */
-  readonly records: readonly Uint8Array[] | undefined
+  /** Identifies the position's revision, unless it has been compacted. */
+  readonly last: RevisionTrace | undefined
   readonly usersVersion: string
   /** The position has every write up to this time. Defaults to the position's own. */
   readonly completeMs?: number
@@ -77,10 +76,6 @@ export class Recorder {
   readonly #leases: LeaseTracker
   readonly #stop = new AbortController()
   readonly #loops: Promise<unknown>
-  /** The records of the last revision received, which a new watch must repeat. */
-  #records: readonly Uint8Array[] | undefined
-  /** The revision of `#records`. The log is ahead of it while it takes a batch. */
-  #recordsAt: number
   #sourceRevision = 0
   /** Everything that the source had at this time has been received. */
   #inStepMs: number
@@ -100,17 +95,15 @@ export class Recorder {
   #leasesAt: Position | undefined
 
   constructor(parts: RecorderParts, start: RecorderStart) {
-    const { chain, position, records, usersVersion, completeMs = position.timeMs } = start
+    const { chain, position, last, usersVersion, completeMs = position.timeMs } = start
     const { source, failures } = parts
     const { signal } = this.#stop
     const onWrite = (error: unknown): void => failures.set('write', error)
     this.#parts = parts
     this.chain = chain
     this.writer = parts.writer
-    this.#records = records
-    this.#recordsAt = position.revision
     this.#inStepMs = completeMs
-    this.log = new LogWriter({ ...parts, chain, signal, onWrite }, position, usersVersion)
+    this.log = new LogWriter({ ...parts, chain, signal, onWrite }, position, usersVersion, last)
     this.#leases = new LeaseTracker(source, this.log)
     this.#loops = Promise.all([this.#follow(signal), this.#write(signal)])
     // A poll may wait for a dead member, and nothing depends on its end.
@@ -136,7 +129,7 @@ export class Recorder {
 
   /** The last revision received. */
   get tip(): Tip {
-    return { revision: this.#recordsAt, checksum: checksumOf(this.#records) }
+    return { revision: this.log.received.revision, checksum: this.log.last?.checksum }
   }
 
   /** The source's revision when it last sent something. */
@@ -219,6 +212,8 @@ export class Recorder {
         if (error instanceof FeedBreak)
           this.break = { reason: BREAK_REASONS[error.kind], detail: error.message }
         else await this.#parts.clock.sleep(this.#parts.pollMs, signal)
+      } finally {
+        await this.log.dropUnfinished()
       }
     }
   }
@@ -226,8 +221,7 @@ export class Recorder {
   async #followOnce(signal: AbortSignal): Promise<void> {
     const { source, failures, pollMs } = this.#parts
     const { revision } = this.log.received
-    const mark = this.#records && RevisionMark.of(this.#records)
-    const from = { revision, mark, clusterId: this.chain.clusterId }
+    const from = { revision, mark: this.log.last?.mark, clusterId: this.chain.clusterId }
     let isNewWatch = true
     const onOutage = (error: unknown): void => {
       isNewWatch = true
@@ -236,29 +230,36 @@ export class Recorder {
     const options = { signal, onOutage, progressMs: pollMs / 2 }
     for await (const batch of source.follow(from, options)) {
       // A watch is created before the source repeats the last revision, which may differ.
-      this.#isConfirmed = !isNewWatch || batch.revision > this.#recordsAt
+      this.#isConfirmed = !isNewWatch || batch.revisions.length > 0 || batch.packed !== undefined
       isNewWatch = false
-      if (!this.#isConfirmed) continue
-      const nowMs = this.#parts.clock.wallMs()
-      this.break = clockBreak(this.log.received, nowMs)
-      if (this.break !== undefined) return
-      failures.set('follow', undefined)
-      this.#batchMs = this.#parts.clock.nowMs()
-      this.#sourceRevision = batch.sourceRevision
-      this.#hasFollowed ||= batch.revision > this.#recordsAt
-      if (!this.log.hasPending) this.#completeMs = this.#inStepMs
-      this.#leases.notice(batch.revisions, batch.packed?.leases)
-      await this.log.addRevisions(batch, this.#inStepMs)
-      if (signal.aborted) return
-      this.#records = lastRecordsOf(batch) ?? this.#records
-      this.#recordsAt = batch.revision
-      this.#onReceived({ revision: batch.sourceRevision, timeMs: nowMs })
+      if (this.#isConfirmed) await this.#take(batch)
+      if (signal.aborted || this.break !== undefined) return
     }
   }
 
+  async #take(batch: SourceBatch): Promise<void> {
+    const { clock, failures } = this.#parts
+    const [wallMs, nowMs] = [clock.wallMs(), clock.nowMs()]
+    this.break = clockBreak(this.log.received, wallMs)
+    if (this.break !== undefined) return
+    const hasAdvanced = batch.revision > this.log.received.revision
+    this.#sourceRevision = batch.sourceRevision
+    this.#hasFollowed ||= hasAdvanced
+    if (!this.log.hasPending) this.#completeMs = this.#inStepMs
+    this.#leases.notice(batch.revisions, batch.packed?.leases)
+    await this.log.addRevisions(batch, this.#inStepMs)
+    // A restore takes contact as a sign that nothing is missing, so a part of a revision is none.
+    if (!hasAdvanced && batch.sourceRevision > batch.revision) return
+    if (!hasAdvanced) this.log.addContact()
+    failures.set('follow', undefined)
+    this.#batchMs = nowMs
+    this.#onReceived({ revision: batch.sourceRevision, timeMs: wallMs })
+  }
+
   #onReceived(source: Position): void {
-    if (this.#goal === undefined || source.revision <= this.#recordsAt) this.#goal = source
-    if (this.#goal.revision > this.#recordsAt) return
+    const { revision } = this.log.received
+    if (this.#goal === undefined || source.revision <= revision) this.#goal = source
+    if (this.#goal.revision > revision) return
     this.#inStepMs = this.#goal.timeMs
     this.#goal = source
   }

@@ -5,7 +5,8 @@ import type { BackupStore } from '../stores/backup-store.ts'
 import { keyOf, type Lineage } from '../chain/catalog.ts'
 import { summarize } from '../chain/chain-check.ts'
 import { REASONS } from '../chain/timeline-names.ts'
-import { decodeLog, LogFormatError } from '../chain/log-format.ts'
+import { LogFormatError } from '../chain/log-format.ts'
+import { withLog } from '../chain/log-opening.ts'
 import { ChainDamage } from '../chain/log-reader.ts'
 import { isSound, type RestorableRange } from '../chain/restorable-ranges.ts'
 import type { BackupClock, BackupSource } from '../ports.ts'
@@ -61,13 +62,13 @@ async function endOf(
   const snapshot = range.snapshots.at(-1)
   const damaged = { reason: 'damaged', detail: 'a file is damaged or missing' } as const
   if (snapshot === undefined || !isSound(range)) return damaged
-  const last = chain.log.findLast(({ to }) => to.timeMs === position.timeMs)
+  const file = chain.log.findLast(({ to }) => to.timeMs === position.timeMs)
   try {
-    const usersVersion = last ? decodeLog(last.name, await store.read(last.name)).usersVersion : ''
-    const records =
+    const usersVersion = file ? await withLog(store, file, (body) => body.usersVersion) : ''
+    const last =
       (await lastLogged(store, range)) ??
-      (await store.withFile(snapshot.name, (path) => summarize(path, { signal }))).lastRecords
-    const start = { chain, position, usersVersion, records, snapshotMs: snapshot.at.timeMs }
+      (await store.withFile(snapshot.name, (path) => summarize(path, { signal }))).last
+    const start = { chain, position, usersVersion, last, snapshotMs: snapshot.at.timeMs }
     return clockBreak(position, wallMs) ?? start
   } catch (error) {
     const isDamage = error instanceof LogFormatError || error instanceof ChainDamage

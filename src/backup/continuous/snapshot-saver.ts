@@ -107,8 +107,7 @@ export class SnapshotSaver {
       await store.store(name, path)
       this.#saved = { timeMs: startMs, revision, bytes, name, keys: summary.keys }
       if (failed !== undefined) {
-        const { lastRecords: records } = summary
-        record({ chain, position: at, records, usersVersion, completeMs: startMs })
+        record({ chain, position: at, last: summary.last, usersVersion, completeMs: startMs })
         if (old !== undefined) await this.#abandon(old, failed)
       }
       const saved = savedText(store, name, revision, bytes)

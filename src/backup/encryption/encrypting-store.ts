@@ -106,8 +106,7 @@ export class EncryptingStore implements BackupStore {
   async write(name: string, bytes: Uint8Array): Promise<void> {
     if (!holdsData(name)) return this.#inner.write(name, bytes)
     const key = await this.#writingKey()
-    const lacksMark = key !== undefined && !this.#mark.exists
-    if (lacksMark || !this.#mark.ids.includes(idOfKey(key))) await this.#addToMark(key)
+    await this.#markForLog(key)
     if (key === undefined || this.#keyring === undefined) return this.#inner.write(name, bytes)
     const stored = this.#unconfirmed.get(bytes) ?? (await this.#keyring.cipher.encrypt(bytes, key))
     this.#unconfirmed.set(bytes, stored)
@@ -123,7 +122,7 @@ export class EncryptingStore implements BackupStore {
       return use(path).finally(() => this.#scratchKeys.delete(path))
     }
     // A folder store keeps its scratch file inside the repository, where plain text must not
-    // appear. So a snapshot that will be encrypted goes to a local file first.
+    // appear. So a file that will be encrypted goes to a local file first.
     return key && this.#keyring
       ? this.#keyring.withLocalFile(lend)
       : this.#inner.withScratch(name, lend)
@@ -134,7 +133,11 @@ export class EncryptingStore implements BackupStore {
     const key = await this.#writingKey()
     const id = idOfKey(key)
     if (id !== this.#scratchKeys.get(scratchPath))
-      throw new Error('the key has changed since the snapshot began')
+      throw new Error('the key has changed since the file was begun')
+    if (!name.endsWith('.db')) {
+      await this.#markForLog(key)
+      return this.#storeWith(key, name, scratchPath)
+    }
     // A new mark for each encrypted snapshot keeps a lifecycle rule from expiring it.
     if (key !== undefined || !this.#mark.ids.includes(id)) await this.#addToMark(key)
     await this.#storeWith(key, name, scratchPath)
@@ -185,6 +188,11 @@ export class EncryptingStore implements BackupStore {
     const missing = findMissing()
     if (missing === undefined) return first
     throw missingKey(this.location, `${missing}...`, this.#keyring?.file.path)
+  }
+
+  async #markForLog(key: BackupKey | undefined): Promise<void> {
+    const lacksMark = key !== undefined && !this.#mark.exists
+    if (lacksMark || !this.#mark.ids.includes(idOfKey(key))) await this.#addToMark(key)
   }
 
   #addToMark(key: BackupKey | undefined): Promise<void> {

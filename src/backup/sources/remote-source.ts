@@ -4,7 +4,7 @@ import { NO_PROGRESS, type ProgressPort } from '../../base/progress.ts'
 import { hasCode } from '../../client/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { grantedTtls, listLeases } from '../../client/lease-queries.ts'
-import { currentRevision, followRevisions, inWholeRevisions } from '../../client/revision-feed.ts'
+import { currentRevision, followRevisions } from '../../client/revision-feed.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { downloadSnapshot, type DownloadCalls } from '../../server/etcd-files/snapshot-download.ts'
 import type { BackupSource } from '../ports.ts'
@@ -30,9 +30,7 @@ export function remoteSource(
       await progress.during((shown) => downloadSnapshot(client, path, shown, { calls }))
     },
     follow: (from, options) =>
-      inWholeRevisions(
-        followRevisions(client, from, { ...options, gathers: true, purpose: 'backup' }),
-      ),
+      followRevisions(client, from, { ...options, gathers: true, purpose: 'backup' }),
     leaseIds: () => listLeases(client),
     grantedTtls: (ids) => grantedTtls(client, ids),
     async usersVersion() {

@@ -5,11 +5,11 @@
  */
 
 import { PackBuffer } from '../../base/pack-buffer.ts'
-import { encodeTombstone, leaseOf } from '../../mvcc/kv.ts'
+import { leaseOf } from '../../mvcc/kv.ts'
 import type { Commit } from '../../mvcc/store.ts'
-import { EXPIRY, UNSTAMPED } from '../../server/apply/stamp-block.ts'
 import type { AppliedState } from '../../server/member-view.ts'
 import type { StampRun } from '../ports.ts'
+import { stampRunsOf, storedRecordOf } from './stored-changes.ts'
 
 /**
  * The revisions after `start` up to `last`. `start` is the previous `last`, unless some were
@@ -35,7 +35,6 @@ export interface TailCalls {
   /** Returns the id for the other calls. */
   openTail(): number
   takeTail(id: number): Tail
-  stamps(id: number, first: number, last: number): StampRun[]
   closeTail(id: number): void
   currentRevision(): number
 }
@@ -48,7 +47,7 @@ export class RevisionTails implements TailCalls {
   readonly #tails = new Map<number, RevisionTail>()
   #lastId = 0
 
-  /** A backup that falls more than `maxBytes` behind catches up with a watch. */
+  /** A backup that falls more than `maxBytes` behind catches up from the store. */
   constructor(state: TailState, maxBytes = MAX_BYTES) {
     this.#state = state
     this.#maxBytes = maxBytes
@@ -66,10 +65,6 @@ export class RevisionTails implements TailCalls {
 
   takeTail(id: number): Tail {
     return this.#tailOf(id).take()
-  }
-
-  stamps(id: number, first: number, last: number): StampRun[] {
-    return this.#tailOf(id).stamps(first, last)
   }
 
   closeTail(id: number): void {
@@ -117,7 +112,7 @@ class RevisionTail {
     this.#lastAt = output.size
     output.arrayHead(changes.length)
     for (const change of changes) {
-      const record = change.type === 'put' ? change.record : encodeTombstone(change.key)
+      const record = storedRecordOf(change)
       if (output.size + record.length > this.#maxBytes) return this.#restart(revision)
       output.binary(record)
       const lease = this.#state.leases.size > 0 ? leaseOf(record) : 0n
@@ -137,21 +132,7 @@ class RevisionTail {
     const { bytes } = this.#shared
     const leases = [...this.#leases]
     this.#restart(last)
-    return { start, last, bytes, lastAt, leases, stamps: this.stamps(start + 1, last) }
-  }
-
-  stamps(first: number, last: number): StampRun[] {
-    const runs: StampRun[] = []
-    for (let next = first; next <= last;) {
-      const {
-        last: end = next,
-        timeMs = 0,
-        author = UNSTAMPED,
-      } = this.#state.stamps.get(next) ?? {}
-      if (author !== UNSTAMPED) runs.push([next, end, timeMs, author === EXPIRY ? null : author])
-      next = end + 1
-    }
-    return runs
+    return { start, last, bytes, lastAt, leases, stamps: stampRunsOf(this.#state, start + 1, last) }
   }
 
   #restart(revision: number): void {

@@ -70,8 +70,26 @@ export interface StoreKeys {
   check(): Promise<void>
 }
 
-/** The part of a store that the log needs. */
+/** The part of a store that works without local files. */
 export type SmallFiles = Pick<BackupStore, 'list' | 'read' | 'write' | 'remove' | 'locationOf'>
+
+/** The part of a store that the log needs. */
+export type LogFiles = SmallFiles & Pick<BackupStore, 'withScratch' | 'store' | 'withFile'>
+
+export interface BorrowedPath {
+  readonly path: string
+  /** Resolves once the lender has cleaned up. */
+  readonly release: () => Promise<void>
+}
+
+/** Keeps a path from `withScratch` or `withFile`, for a caller that cannot work in a callback. */
+export function borrowPath(lend: (use: FileUser<void>) => Promise<void>): Promise<BorrowedPath> {
+  return new Promise((resolve, reject) => {
+    const use: FileUser<void> = (path) =>
+      new Promise((end) => resolve({ path, release: () => (end(), lending) }))
+    const lending: Promise<void> = lend(use).catch(reject)
+  })
+}
 
 export interface StoreOptions {
   /** The URL of an S3-compatible server. It overrides the `AWS_*` variables. */

@@ -4,9 +4,9 @@
 
 import type { BackupStore } from '../stores/backup-store.ts'
 import { headOf, type Catalog, type Timeline } from '../chain/catalog.ts'
-import { checksumOf, summarize, type SnapshotSummary } from '../chain/chain-check.ts'
+import { summarize, type SnapshotSummary } from '../chain/chain-check.ts'
 import { closingName, type ChainId } from '../chain/chain-names.ts'
-import { decodeLog } from '../chain/log-format.ts'
+import { withLog } from '../chain/log-opening.ts'
 import {
   positionName,
   REASONS,
@@ -15,6 +15,7 @@ import {
   type Reason,
 } from '../chain/timeline-names.ts'
 import type { RestorableRange } from '../chain/restorable-ranges.ts'
+import { RevisionTrace } from '../chain/revision-trace.ts'
 import type { BackupSource } from '../ports.ts'
 
 /** The last revision that the backup has. */
@@ -35,30 +36,32 @@ export async function tipOf(store: BackupStore, timeline: Timeline): Promise<Tip
   const recorded = timeline.plain.findLast((one) => one.revision === revision)?.checksum
   // A damaged file must not stop the next backup.
   const checksum =
-    recorded ?? checksumOf(await lastRecordsIn(store, timeline.newest).catch(() => []))
+    recorded ?? (await lastRevisionIn(store, timeline.newest).catch(() => undefined))?.checksum
   return { revision, checksum }
 }
 
-async function lastRecordsIn(
+async function lastRevisionIn(
   store: BackupStore,
   range: RestorableRange,
-): Promise<readonly Uint8Array[] | undefined> {
+): Promise<RevisionTrace | undefined> {
   const [snapshot] = range.snapshots
   if (range.kind !== 'plain' || snapshot === undefined) return lastLogged(store, range)
-  return (await store.withFile(snapshot.name, summarize)).lastRecords
+  return (await store.withFile(snapshot.name, summarize)).last
 }
 
-/** Returns the records of a restorable range's last revision, if its log has them. */
+/** Identifies a restorable range's last revision, if its log has it. */
 export async function lastLogged(
   store: BackupStore,
   { chain, to: { revision } }: RestorableRange,
-): Promise<readonly Uint8Array[] | undefined> {
+): Promise<RevisionTrace | undefined> {
   const file = chain.log.findLast(
     ({ from, to }) => from.revision < revision && to.revision === revision,
   )
   if (file === undefined) return undefined
-  const { entries } = decodeLog(file.name, await store.read(file.name))
-  return entries.findLast((entry) => entry.type === 'revisions')?.revisions.at(-1)
+  return withLog(store, file, ({ entries }) => {
+    const records = entries.findLast((entry) => entry.type === 'revisions')?.revisions.at(-1)
+    return records && new RevisionTrace().add(records)
+  })
 }
 
 /**

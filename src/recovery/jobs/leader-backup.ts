@@ -167,7 +167,7 @@ export class LeaderBackup {
       store: guardedStore(this.#parts.store, (last) => this.#keeper.admit(repositoryId, last)),
       source: {
         ...source,
-        follow: ownFeed(source.follow.bind(source), member, clock),
+        follow: ownFeed({ member, source, clock }),
         leaseIds: () => member.leaseIds(),
         grantedTtls: (ids) => member.grantedTtls([...ids]),
         usersVersion: () => member.usersVersion(),

@@ -4,6 +4,7 @@
  */
 
 import type { BackupStore } from '../../backup/stores/backup-store.ts'
+import { LogFormatError } from '../../backup/chain/log-format.ts'
 import { KeyProblem } from '../../backup/encryption/cipher.ts'
 import { guardedStore } from '../../backup/stores/guarded-store.ts'
 import { assert } from '../../base/assert.ts'
@@ -73,5 +74,10 @@ function withoutKeyProblems(store: BackupStore): BackupStore {
       if (!(error instanceof KeyProblem)) throw error
       return Buffer.alloc(0)
     })
-  return { ...guardedStore(store, async () => undefined), read }
+  const withFile: BackupStore['withFile'] = (name, use) =>
+    store.withFile(name, use).catch((error: unknown) => {
+      const isLockedLog = error instanceof KeyProblem && name.endsWith('.revisions')
+      throw isLockedLog ? new LogFormatError('needs another key') : error
+    })
+  return { ...guardedStore(store, async () => undefined), read, withFile }
 }

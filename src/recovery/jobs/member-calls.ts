@@ -3,6 +3,7 @@
 import type { ClusterRole, Signature } from '../../backup/ownership/member-notes.ts'
 import { memberPolls } from '../../backup/sources/member-polls.ts'
 import type { RevisionTails } from '../../backup/sources/revision-tail.ts'
+import { readChanges } from '../../backup/sources/stored-changes.ts'
 import type { Logger } from '../../base/ports.ts'
 import { isFence, SUPERSEDED_FENCE } from '../../client/fence.ts'
 import {
@@ -43,9 +44,9 @@ export function memberCalls(parts: MemberCallParts): MemberCalls {
     ...memberPolls(server.view.applier),
     openTail: () => tails.openTail(),
     takeTail: (id) => tails.takeTail(id),
-    stamps: (id, first, last) => tails.stamps(id, first, last),
     closeTail: (id) => tails.closeTail(id),
     currentRevision: () => tails.currentRevision(),
+    readChanges: (from, last) => readChanges(server.view, from, last),
     facts: () => factsOf(parts),
     confirmedFacts: async () =>
       (await server.view.readIndex.wait()) === 'ready' ? factsOf(parts) : undefined,

@@ -6,7 +6,8 @@
 
 import { orderOfUsers } from '../../auth/auth-state.ts'
 import { headOf, type Lineage, type Timeline } from '../../backup/chain/catalog.ts'
-import { decodeLog, stampsOf } from '../../backup/chain/log-format.ts'
+import { stampsOf } from '../../backup/chain/log-format.ts'
+import { withLog } from '../../backup/chain/log-opening.ts'
 import { isBeyond } from '../../backup/chain/position.ts'
 import { latestNote } from '../../backup/ownership/member-notes.ts'
 import { decodeUsersVersion } from '../../backup/chain/users-version.ts'
@@ -76,10 +77,12 @@ async function changesAfter(
 ): Promise<CopyChanges> {
   let changes: CopyChanges = 'none'
   let { revision } = end
-  for (const { name, from, to } of log.toReversed()) {
+  for (const file of log.toReversed()) {
+    const { from, to } = file
     if (revision <= Math.max(from.revision, savedRevision) || revision > to.revision) continue
-    const { entries } = decodeLog(name, await store.read(name))
-    const stamps = entries.flatMap((entry) => (entry.type === 'revisions' ? stampsOf(entry) : []))
+    const stamps = await withLog(store, file, ({ entries }) =>
+      entries.flatMap((entry) => (entry.type === 'revisions' ? stampsOf(entry) : [])),
+    )
     for (; revision > Math.max(from.revision, savedRevision); revision--) {
       const stamp = stamps[revision - from.revision - 1]
       if (stamp === undefined) return 'writes'

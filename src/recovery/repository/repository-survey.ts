@@ -9,7 +9,8 @@ import {
   readCatalog,
   type Catalog,
 } from '../../backup/chain/catalog.ts'
-import { decodeLog, LogFormatError } from '../../backup/chain/log-format.ts'
+import { LogFormatError } from '../../backup/chain/log-format.ts'
+import { withLog } from '../../backup/chain/log-opening.ts'
 import type { BrokenPlan, Refusal, RestorePlan } from '../../backup/chain/restore-plan.ts'
 import { planRestore } from '../../backup/chain/restore-planner.ts'
 import { readNotes, type MemberNotes } from '../../backup/ownership/member-notes.ts'
@@ -88,16 +89,17 @@ async function withUsers(
   state: SavedState,
 ): Promise<SavedState> {
   const { plan } = state
-  const name = plan.log?.at(-1) ?? timelineIn(catalog, plan).log.at(-1)?.name
-  if (name === undefined) return state
+  const { log } = timelineIn(catalog, plan)
+  const file = log.findLast(({ name }) => name === plan.log?.at(-1)) ?? log.at(-1)
+  if (file === undefined) return state
   try {
-    const { usersVersion } = decodeLog(name, await store.read(name))
+    const usersVersion = await withLog(store, file, (body) => body.usersVersion)
     const users = decodeUsersVersion(usersVersion)
     return { ...state, usersOrder: users && orderOfUsers(users) }
   } catch (error) {
     // A writer has merged the file since the listing.
     if (isNotFound(error)) return state
     if (!(error instanceof LogFormatError)) throw error
-    return { ...state, damage: `${store.locationOf(name)} ${error.message}` }
+    return { ...state, damage: `${store.locationOf(file.name)} ${error.message}` }
   }
 }

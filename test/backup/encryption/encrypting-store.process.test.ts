@@ -77,6 +77,17 @@ test('keeps a snapshot out of the folder until it is encrypted', async () => {
   expect(during).toEqual(readdirSync(folder))
 })
 
+test('still needs the old key after a large log file with the new one', async () => {
+  const raw = await newRaw()
+  await save(await open(raw, OLD), 'a.db')
+  const store = await open(raw, NEW, OLD)
+  await save(store, LOG)
+  expect(await load(await open(raw, NEW), LOG)).toEqual(SECRET)
+  expect(store.keys?.needed()).toHaveLength(2)
+  await save(store, 'b.db')
+  expect(store.keys?.needed()).toHaveLength(1)
+})
+
 test('takes every changed byte and every cut for damage, and never for a wrong key', async () => {
   const stored = await AGE_CIPHER.encrypt(SECRET, OLD)
   for (const [at, byte] of stored.entries()) {

@@ -24,7 +24,7 @@ import { recordingLogger } from '../../server/support/doubles.ts'
 import { temporaryDirectory } from '../../support/storage/storage.ts'
 import { until } from '../../support/until.ts'
 import { mustSucceed } from '../../support/success.ts'
-import { CHAIN, ChainFiles, NINE, encodeLog } from '../chain-files.ts'
+import { CHAIN, ChainFiles, NINE, encodeLog, revisionsOf } from '../chain-files.ts'
 import {
   filesIn,
   quorate,
@@ -443,9 +443,10 @@ test('a file of format 1 stays readable, and is written as release 0.3.0 wrote i
     name: 'name',
     usersVersion: '1 off',
     entries: [
-      { type: 'revisions', time: NINE, first: 2, revisions: [[Buffer.from('0a0161', 'hex')]] },
+      { type: 'revisions', time: NINE, first: 2, revisions: [expect.anything()] },
       { type: 'leases', time: NINE, granted: [[7n, 60]], ended: 'others' },
     ],
   })
+  expect(revisionsOf('name', bytes)).toEqual([[2, [Buffer.from('0a0161', 'hex')]]])
   expect(encodeLog(decodeLog('name', bytes))).toEqual(bytes)
 })

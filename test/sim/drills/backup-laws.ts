@@ -64,7 +64,7 @@ export class BackupLaws {
     if (!name.endsWith('.revisions')) return
     for (const entry of decodeLog(name, bytes).entries) {
       for (const records of entry.type === 'revisions' ? entry.revisions : []) {
-        const made = this.states.get(markOf(records))
+        const made = this.states.get(markOf([...records]))
         if (made === undefined || this.#logged.some(({ state }) => state === made.state)) continue
         this.#logged.push(made)
         this.#onSaved(made)

@@ -10,11 +10,12 @@ import { FeedCursor } from '../../../src/client/revision-feed.ts'
 import {
   decodeWatchResponse,
   encodeWatchResponse,
+  type WatchResponseInput,
 } from '../../../src/codec/generated/etcdserverpb.ts'
 import { MemoryStore } from '../../backup/memory-store.ts'
 import type { SeededRandom } from '../../support/seeded-random.ts'
 import { Owner, type World } from '../world/world.ts'
-import { statesSince, type ModelCluster, type State } from './model-cluster.ts'
+import { LARGE_BYTES, statesSince, type ModelCluster, type State } from './model-cluster.ts'
 
 export const HOUR_MS = 3_600_000
 export const DAY_MS = 24 * HOUR_MS
@@ -100,7 +101,7 @@ export class BackupProcess {
           .toString(16)
           .padStart(8, '0'),
     }
-    const pace = { everyMs: EVERY_MS, pollMs: POLL_MS, upkeepMs: EVERY_MS }
+    const pace = { everyMs: EVERY_MS, pollMs: POLL_MS, upkeepMs: EVERY_MS, fileBytes: LARGE_BYTES }
     if (!isPlain) return new ContinuousBackup({ ...parts, ...pace }).run(signal)
     // As from cron.
     while (!signal.aborted) {
@@ -168,15 +169,22 @@ export class BackupProcess {
           // A new watch starts at the last revision received.
           const first = cursor.revision + (watched === cluster ? 1 : 0)
           const { id: clusterId, state, compactedRevision } = cluster
-          const response = encodeWatchResponse({
-            header: { clusterId, revision: state.revision },
-            compactRevision: compactedRevision > first ? compactedRevision : 0,
-            events: statesSince(state, first).flatMap(({ events }) => events),
-          })
-          const batch = cursor.advance(decodeWatchResponse(response))
+          const advance = (fields: WatchResponseInput) => {
+            const header = { clusterId, revision: state.revision }
+            return cursor.advance(decodeWatchResponse(encodeWatchResponse({ header, ...fields })))
+          }
+          const compactRevision = compactedRevision > first ? compactedRevision : 0
+          advance({ created: watched !== cluster, compactRevision })
           cursor.checkReached(state.revision)
           watched = cluster
-          yield batch
+          const events = statesSince(state, first).flatMap((one) => one.events)
+          // The last revision comes in two slices, and a disaster may strike between them.
+          if (events.length > 0 && state.revision > cursor.revision) {
+            yield advance({ events: events.splice(0, events.length - 1), fragment: true })
+            await clock.sleep(site.random.between(1, POLL_MS / 4), signal)
+            if (site.cluster !== cluster || cluster.condition !== 'up') continue
+          }
+          yield advance({ events })
         }
       },
       memberIds: async () => [],

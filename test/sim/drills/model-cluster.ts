@@ -33,6 +33,8 @@ export const EMPTY: State = {
 /** Every revision writes its state's id to this key last. */
 const MARKER = keyFromText('marker')
 const KEYS = 12
+/** Every tenth state has a value of this size, which fills a log file of the backup drill. */
+export const LARGE_BYTES = 4096
 
 export class ModelCluster {
   readonly id: string
@@ -58,7 +60,8 @@ export class ModelCluster {
       const old = live.get(key)
       const deletes = old !== undefined && key !== MARKER && random.oneIn(4)
       const { createRevision = revision, version = 0 } = old ? decodeKeyValue(old) : {}
-      const kv = encodeFields(key, createRevision, revision, version + 1, Buffer.from(`${id}`), 0n)
+      const text = `${id}`.padEnd(id % 10 === 0 && key !== MARKER ? LARGE_BYTES : 0)
+      const kv = encodeFields(key, createRevision, revision, version + 1, Buffer.from(text), 0n)
       const value = deletes ? encodeTombstone(key) : kv
       records.push({ key: encodeRevisionParts(revision, sub, deletes), value })
       if (deletes) live.delete(key)

@@ -5,7 +5,6 @@
 
 import { crc32c } from '../../../src/base/crc32c.ts'
 import { reasonOf } from '../../../src/base/reason.ts'
-import { decodeLog } from '../../../src/backup/chain/log-format.ts'
 import { isRefusal } from '../../../src/client/refusals.ts'
 import { isTemporary } from '../../../src/client/retry-policy.ts'
 import { differencesOf } from '../../../src/client/revert/differences.ts'
@@ -16,7 +15,7 @@ import type { RevisionMark } from '../../../src/client/revision-mark.ts'
 import { emptyHash } from '../../../src/mvcc/hash.ts'
 import { isTombstoneRecord, keyOf } from '../../../src/mvcc/kv.ts'
 import { encodeRevisionParts } from '../../../src/mvcc/revision.ts'
-import { encodeLog } from '../../backup/chain-files.ts'
+import { encodeLog, revisionsOf } from '../../backup/chain-files.ts'
 import { k } from '../../server/support/requests.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import type { FinalState, History } from '../check/history.ts'
@@ -70,9 +69,7 @@ export class UndoScenario implements Scenario {
     for (const problem of problemsOf(this.#reverts, invariants.memberLogs())) {
       report('revert-differs', problem)
     }
-    const revisions = this.#files
-      .flatMap((bytes) => decodeLog('', bytes).entries)
-      .flatMap((entry) => (entry.type === 'revisions' ? entry.revisions : []))
+    const revisions = this.#files.flatMap((bytes) => revisionsOf('', bytes)).map(([, all]) => all)
     for (const { member, hashes = [] } of finals) {
       for (const { revision, compactRevision, hash } of hashes) {
         if (hashOf(revisions.slice(0, revision - 1), compactRevision) === hash) {
