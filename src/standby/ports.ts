@@ -27,8 +27,14 @@ export interface StandbyPorts {
   /** Prints a line for the operator. */
   readonly report: (text: string) => void
   readonly warn: (text: string) => void
-  /** The most that one request appends. Tests lower it. */
-  readonly limits?: { readonly changes: number; readonly bytes: number }
+  /** Tests lower them. */
+  readonly limits?: RequestLimits
+}
+
+/** The most that one request appends, unless it has a single revision. */
+export interface RequestLimits {
+  readonly changes: number
+  readonly bytes: number
 }
 
 export interface SourceState {
@@ -106,8 +112,6 @@ export interface StandbyCluster extends Comparable {
   clusterId(): Promise<string>
   /** Counts the keys in [key, rangeEnd). */
   count(key: Key, rangeEnd: Key): Promise<number>
-  /** Returns the key's lease with all its keys in byte order, or undefined if it has none. */
-  leaseOf(key: Key): Promise<{ readonly id: bigint; readonly keys: readonly Key[] } | undefined>
 }
 
 /** A failed call that names its cluster. */

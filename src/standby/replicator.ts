@@ -10,7 +10,7 @@ import { assert } from '../base/assert.ts'
 import { SerialQueue } from '../base/serial-queue.ts'
 import { UNKNOWN_LEASE_TTL } from '../client/lease-queries.ts'
 import { isRefusal, REFUSAL_TEXTS } from '../client/refusals.ts'
-import { FeedBreak, type RevisionSlice } from '../client/revision-feed.ts'
+import { FeedBreak } from '../client/revision-feed.ts'
 import type {
   AppendRequestInput,
   LeaseTtl,
@@ -23,15 +23,17 @@ import { wirePermission } from '../server/apply/apply-auth.ts'
 import { MANY_KEYS } from '../server/apply/many-keys.ts'
 import { usersDigest } from '../server/apply/source-users.ts'
 import { BrokenStandby, confirmEqual, differenceOfKeys } from './comparison.ts'
-import { condensedChanges, keyChangeOf } from './key-changes.ts'
-import { CallFailure, type AuthMark, type StandbyPorts } from './ports.ts'
+import { RevisionConverter, type ConvertedRevision } from './revision-converter.ts'
+import { CallFailure, type AuthMark, type RequestLimits, type StandbyPorts } from './ports.ts'
 
 /** One request takes a few milliseconds to apply, and fits under any --max-request-bytes. */
 const REQUEST_LIMITS = { changes: MANY_KEYS, bytes: 256 * 1024 }
 const FIRST_AUTH_REVISION = 1
 const LEASES_PER_REQUEST = 5000
 /** The source is read this far ahead while the standby writes. */
-const READ_AHEAD_BYTES = 16 * 1024 * 1024
+const READ_AHEAD_BYTES = 4 * 1024 * 1024
+/** The memory that a queued change takes besides its record. */
+const QUEUED_CHANGE_BYTES = 300
 
 /** The standby has lost revisions, as after a start from an older copy of its data. */
 export class StandbyWentBack extends Error {}
@@ -112,11 +114,13 @@ export class Replicator {
 
   /** Copies revisions up to `last`. `onWatching` runs once the watch is open, before any write. */
   async copyRevisions(last: number, onWatching?: () => Promise<void>): Promise<void> {
-    const { revision, source: clusterId } = await this.#status({ withLeases: true })
+    const { source, standby, limits = REQUEST_LIMITS } = this.#ports
+    const status = await this.#status({ withLeases: true })
+    const { revision, source: clusterId } = status
     if (revision >= last) return
     const failed = new AbortController()
     const signal = AbortSignal.any([this.#signal, failed.signal])
-    const queue: RevisionSlice[] = []
+    const queue: ConvertedRevision[] = []
     let queuedBytes = 0
     let fedRevision = revision
     const writeQueue = (): Promise<void> => {
@@ -124,20 +128,28 @@ export class Replicator {
       return this.#write(queue.splice(0))
     }
     let written = Promise.resolve()
+    const maxAppendBytes = status.maxAppendBytes || Infinity
+    const converter = new RevisionConverter({
+      standby,
+      limits,
+      maxAppendBytes,
+      written: () => written,
+    })
     try {
-      for await (const batch of this.#ports.source.follow({ revision, clusterId }, signal)) {
+      for await (const batch of source.follow({ revision, clusterId }, signal)) {
         await onWatching?.()
         onWatching = undefined
         fedRevision = batch.revision
         this.sourceRevision = Math.max(this.sourceRevision, batch.sourceRevision)
-        // The revisions that arrive during one write all go into the next.
-        if (queue.length === 0 && batch.revisions.length > 0) {
-          written = written.then(writeQueue)
-          written.catch(() => failed.abort())
-        }
-        for (const whole of batch.revisions) {
-          queue.push(whole)
-          queuedBytes += recordBytesOf(whole)
+        for (const slice of batch.revisions) {
+          const whole = await converter.add(slice)
+          if (whole === undefined) continue
+          // The revisions that arrive during one write all go into the next.
+          if (queue.push(whole) === 1) {
+            written = written.then(writeQueue)
+            written.catch(() => failed.abort())
+          }
+          queuedBytes += whole.bytes + QUEUED_CHANGE_BYTES * (whole.changes?.length ?? 0)
         }
         if (batch.revision >= last) break
         if (queuedBytes > READ_AHEAD_BYTES) await written
@@ -294,7 +306,7 @@ export class Replicator {
   }
 
   /** Skips the revisions that another process has written in the meantime. */
-  async #write(revisions: readonly RevisionSlice[]): Promise<void> {
+  async #write(revisions: readonly ConvertedRevision[]): Promise<void> {
     const first = revisions[0]?.revision
     if (first === undefined) return
     const last = first + revisions.length - 1
@@ -316,32 +328,34 @@ export class Replicator {
   }
 
   /** Sends as many revisions from `start` as fit in a request. */
-  async #writeNext(revisions: readonly RevisionSlice[], start: number): Promise<void> {
-    const { source, standby, limits = REQUEST_LIMITS } = this.#ports
+  async #writeNext(revisions: readonly ConvertedRevision[], start: number): Promise<void> {
+    const { source, limits = REQUEST_LIMITS } = this.#ports
     if (this.#wentBack !== undefined) throw this.#wentBack
     assert(start >= 0, 'the standby has every revision before those in the queue')
     const first = revisions[start]
     if (first === undefined) return
-    const count = countThatFits(revisions, start, limits)
-    const taken = revisions.slice(start, start + Math.max(count, 1))
+    if (first.changes === undefined) {
+      // If another process has written the revision, its deletions could not be condensed.
+      if ((await this.#status()).revision >= first.revision) return
+      throw tooLarge(first, 'it fits in no request')
+    }
+    const taken = revisions.slice(
+      start,
+      start + Math.max(countThatFits(revisions, start, limits), 1),
+    )
     const unknown = new Set<bigint>()
-    for (const { changes } of taken) {
-      for (const { lease } of changes)
+    for (const { changes = [] } of taken) {
+      for (const { lease = 0n } of changes)
         if (lease !== 0n && !this.#leases.has(lease)) unknown.add(lease)
     }
     const ttls = unknown.size === 0 ? undefined : await source.grantedTtls(unknown)
     const request = {
       afterRevision: first.revision - 1,
       leases: Array.from(unknown, (id) => ({ id, ttl: ttls?.get(id) ?? UNKNOWN_LEASE_TTL })),
-      revisions:
-        count === 0
-          ? [{ changes: await condensedChanges(standby, first.changes) }]
-          : taken.map(({ changes }) => ({ changes: changes.map(keyChangeOf) })),
+      revisions: taken,
     }
     await this.#append(request).catch((error: Error) => {
-      if (!isRefusal(error, 'message-too-large')) throw error
-      const advice = "raise the standby's --max-request-bytes"
-      throw new Error(`revision ${first.revision} is too large (${error.message}); ${advice}`)
+      throw isRefusal(error, 'message-too-large') ? tooLarge(first, error.message) : error
     })
   }
 
@@ -361,23 +375,24 @@ function leadOf({ revision, enabled }: AuthMark, own: StandbyStatus): number {
   return Number(enabled) - Number(own.authEnabled)
 }
 
-/** Returns 0 if even the revision at `start` is too large. */
+/** Returns 0 if the revision at `start` needs a request of its own. */
 function countThatFits(
-  revisions: readonly RevisionSlice[],
+  revisions: readonly ConvertedRevision[],
   start: number,
-  limits: typeof REQUEST_LIMITS,
+  limits: RequestLimits,
 ): number {
   let changes = 0
   let bytes = 0
   let end = start
   for (let next = revisions[end]; next !== undefined; next = revisions[++end]) {
-    changes += next.changes.length
-    bytes += recordBytesOf(next)
+    changes += next.changes?.length ?? 0
+    bytes += next.bytes
     if (changes >= limits.changes || bytes > limits.bytes) break
   }
   return end - start
 }
 
-function recordBytesOf({ changes }: RevisionSlice): number {
-  return changes.reduce((sum, { record }) => sum + record.length, 0)
+function tooLarge({ revision }: ConvertedRevision, reason: string): Error {
+  const advice = "raise the standby's --max-request-bytes"
+  return new Error(`revision ${revision} is too large (${reason}); ${advice}`)
 }

@@ -8,7 +8,7 @@ import { withClient } from '../client/endpoints.ts'
 import type { ClientOptions, EtcdClient } from '../client/etcd-client.ts'
 import { grantedTtls, listLeases } from '../client/lease-queries.ts'
 import { isRefusal } from '../client/refusals.ts'
-import { currentRevision, followRevisions, inWholeRevisions } from '../client/revision-feed.ts'
+import { currentRevision, followRevisions } from '../client/revision-feed.ts'
 import { standbyPhaseOf } from '../client/standby-phase.ts'
 import { watchOnce } from '../client/watch.ts'
 import { AlarmRequest_AlarmAction, AlarmType } from '../codec/generated/etcdserverpb.ts'
@@ -61,9 +61,7 @@ export function sourceOver(client: EtcdClient, options: ClientOptions, folder?: 
   }
   async function* follow(...[from, signal]: Parameters<Source['follow']>) {
     try {
-      yield* inWholeRevisions(
-        followRevisions(client, from, { signal, onOutage, purpose: 'standby' }),
-      )
+      yield* followRevisions(client, from, { signal, onOutage, purpose: 'standby' })
     } catch (error) {
       throw failureOf('source', error)
     }

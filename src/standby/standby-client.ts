@@ -1,9 +1,7 @@
 /** The standby, over gRPC. */
 
-import type { Key } from '../base/key.ts'
 import type { EtcdClient } from '../client/etcd-client.ts'
 import { isRefusal } from '../client/refusals.ts'
-import { decodeKeyValue } from '../codec/generated/mvccpb.ts'
 import { StandbyService } from '../codec/generated/standbypb.ts'
 import { withFailures } from './call-failures.ts'
 import { hashOf, headerOf, keysDigestOf } from './cluster-reads.ts'
@@ -25,18 +23,10 @@ export function standbyOver(client: EtcdClient, spare?: EtcdClient): StandbyClus
     keysDigest: (revision) => keysDigestOf(client, revision),
     count: async (key, rangeEnd) =>
       (await client.kv.range({ key, rangeEnd, countOnly: true })).count,
-    leaseOf: (key) => leaseOf(client, key),
   }
   return withFailures('standby', calls, (error) => {
     if (spare === undefined || !isRefusal(error, 'auth-failed')) return false
     client = spare
     return true
   })
-}
-
-async function leaseOf(client: EtcdClient, key: Key): ReturnType<StandbyCluster['leaseOf']> {
-  const [kv] = (await client.kv.range({ key, keysOnly: true })).kvs
-  const id = kv === undefined ? 0n : decodeKeyValue(kv).lease
-  if (id === 0n) return undefined
-  return { id, keys: (await client.lease.leaseTimeToLive({ id, keys: true })).keys }
 }

@@ -589,6 +589,7 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
   'standbypb.StatusRequest': [
     [1, 'with_leases', 'bool'],
     [2, 'with_users', 'bool'],
+    [3, 'key', 'bytes'],
   ],
   'standbypb.StandbyStatus': [
     [1, 'cluster_id', 'uint64'],
@@ -604,6 +605,8 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [11, 'record', 'standbypb.SourceRecord'],
     [12, 'now_ms', 'int64'],
     [13, 'member_addresses', 'standbypb.MemberAddresses'],
+    [14, 'key_lease', 'standbypb.KeyLease'],
+    [15, 'max_append_bytes', 'int64'],
   ],
   'standbypb.LeaseTtl': [
     [1, 'ID', 'int64'],
@@ -620,6 +623,11 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [8, 'broken', 'string'],
   ],
   'standbypb.MemberAddresses': [[1, 'urls', 'string', 'repeated']],
+  'standbypb.KeyLease': [
+    [1, 'lease', 'int64'],
+    [2, 'count', 'int64'],
+    [3, 'keys_digest', 'uint32'],
+  ],
   'standbypb.AppendRequest': [
     [1, 'after_revision', 'int64'],
     [2, 'leases', 'standbypb.LeaseTtl', 'repeated'],

@@ -236,16 +236,19 @@ export function encodeStandbyChange(message: StandbyChangeInput): Uint8Array {
 export interface StatusRequest {
   readonly withLeases: boolean
   readonly withUsers: boolean
+  readonly key: Key
 }
 
 export interface StatusRequestInput {
   withLeases?: boolean | undefined
   withUsers?: boolean | undefined
+  key?: Key | undefined
 }
 
 export function readStatusRequest(reader: Reader): StatusRequest {
   let withLeases = false
   let withUsers = false
+  let key = '' as Key
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -255,21 +258,27 @@ export function readStatusRequest(reader: Reader): StatusRequest {
       case 0x10:
         withUsers = reader.bool()
         break
+      case 0x1a:
+        key = reader.key()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { withLeases, withUsers }
+  return { withLeases, withUsers, key }
 }
 
 export function sizeOfStatusRequest(message: StatusRequestInput): number {
-  const { withLeases, withUsers } = message
+  const { withLeases, withUsers, key } = message
   let size = 0
   if (withLeases === true) {
     size += 1 + 1
   }
   if (withUsers === true) {
     size += 1 + 1
+  }
+  if (key !== undefined && key.length !== 0) {
+    size += 1 + sizeOfDelimited(key.length)
   }
   return size
 }
@@ -279,8 +288,12 @@ export function writeStatusRequest(
   end: number,
   message: StatusRequestInput,
 ): number {
-  const { withLeases, withUsers } = message
+  const { withLeases, withUsers, key } = message
   let pos = end
+  if (key !== undefined && key.length !== 0) {
+    pos = writeKey(buffer, pos, key)
+    buffer[--pos] = 0x1a
+  }
   if (withUsers === true) {
     buffer[--pos] = 1
     buffer[--pos] = 0x10
@@ -316,6 +329,8 @@ export interface StandbyStatus {
   readonly record: SourceRecord | undefined
   readonly nowMs: number
   readonly memberAddresses: MemberAddresses | undefined
+  readonly keyLease: KeyLease | undefined
+  readonly maxAppendBytes: number
 }
 
 export interface StandbyStatusInput {
@@ -332,6 +347,8 @@ export interface StandbyStatusInput {
   record?: SourceRecordInput | undefined
   nowMs?: number | undefined
   memberAddresses?: MemberAddressesInput | undefined
+  keyLease?: KeyLeaseInput | undefined
+  maxAppendBytes?: number | undefined
 }
 
 export function readStandbyStatus(reader: Reader): StandbyStatus {
@@ -348,6 +365,8 @@ export function readStandbyStatus(reader: Reader): StandbyStatus {
   let record: SourceRecord | undefined
   let nowMs = 0
   let memberAddresses: MemberAddresses | undefined
+  let keyLease: KeyLease | undefined
+  let maxAppendBytes = 0
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -399,6 +418,15 @@ export function readStandbyStatus(reader: Reader): StandbyStatus {
         reader.leave(outer)
         break
       }
+      case 0x72: {
+        const outer = reader.enter()
+        keyLease = readKeyLease(reader)
+        reader.leave(outer)
+        break
+      }
+      case 0x78:
+        maxAppendBytes = reader.int64()
+        break
       default:
         reader.skip(tag)
     }
@@ -417,6 +445,8 @@ export function readStandbyStatus(reader: Reader): StandbyStatus {
     record,
     nowMs,
     memberAddresses,
+    keyLease,
+    maxAppendBytes,
   }
 }
 
@@ -435,6 +465,8 @@ export function sizeOfStandbyStatus(message: StandbyStatusInput): number {
     record,
     nowMs,
     memberAddresses,
+    keyLease,
+    maxAppendBytes,
   } = message
   let size = 0
   if (clusterId !== undefined && !isNoId(clusterId)) {
@@ -476,6 +508,12 @@ export function sizeOfStandbyStatus(message: StandbyStatusInput): number {
   if (memberAddresses !== undefined) {
     size += 1 + sizeOfDelimited(sizeOfMemberAddresses(memberAddresses))
   }
+  if (keyLease !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfKeyLease(keyLease))
+  }
+  if (maxAppendBytes !== undefined && maxAppendBytes !== 0) {
+    size += 1 + sizeOfInt(maxAppendBytes)
+  }
   return size
 }
 
@@ -498,8 +536,21 @@ export function writeStandbyStatus(
     record,
     nowMs,
     memberAddresses,
+    keyLease,
+    maxAppendBytes,
   } = message
   let pos = end
+  if (maxAppendBytes !== undefined && maxAppendBytes !== 0) {
+    pos = writeInt(buffer, pos, maxAppendBytes)
+    buffer[--pos] = 0x78
+  }
+  if (keyLease !== undefined) {
+    {
+      const start = writeKeyLease(buffer, pos, keyLease)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x72
+    }
+  }
   if (memberAddresses !== undefined) {
     {
       const start = writeMemberAddresses(buffer, pos, memberAddresses)
@@ -575,6 +626,84 @@ export function encodeStandbyStatus(message: StandbyStatusInput): Uint8Array {
   const size = sizeOfStandbyStatus(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeStandbyStatus(buffer, size, message))
+}
+
+export interface KeyLease {
+  readonly lease: bigint
+  readonly count: number
+  readonly keysDigest: number
+}
+
+export interface KeyLeaseInput {
+  lease?: bigint | undefined
+  count?: number | undefined
+  keysDigest?: number | undefined
+}
+
+export function readKeyLease(reader: Reader): KeyLease {
+  let lease = 0n
+  let count = 0
+  let keysDigest = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        lease = reader.bigint()
+        break
+      case 0x10:
+        count = reader.int64()
+        break
+      case 0x18:
+        keysDigest = reader.uint32()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { lease, count, keysDigest }
+}
+
+export function sizeOfKeyLease(message: KeyLeaseInput): number {
+  const { lease, count, keysDigest } = message
+  let size = 0
+  if (lease !== undefined && lease !== 0n) {
+    size += 1 + sizeOfBigint(lease)
+  }
+  if (count !== undefined && count !== 0) {
+    size += 1 + sizeOfInt(count)
+  }
+  if (keysDigest !== undefined && keysDigest !== 0) {
+    size += 1 + sizeOfInt(keysDigest)
+  }
+  return size
+}
+
+export function writeKeyLease(buffer: Buffer, end: number, message: KeyLeaseInput): number {
+  const { lease, count, keysDigest } = message
+  let pos = end
+  if (keysDigest !== undefined && keysDigest !== 0) {
+    pos = writeInt(buffer, pos, keysDigest)
+    buffer[--pos] = 0x18
+  }
+  if (count !== undefined && count !== 0) {
+    pos = writeInt(buffer, pos, count)
+    buffer[--pos] = 0x10
+  }
+  if (lease !== undefined && lease !== 0n) {
+    pos = writeBigint(buffer, pos, lease)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeKeyLease(bytes: Uint8Array): KeyLease {
+  return readKeyLease(new Reader(bytes))
+}
+
+export function encodeKeyLease(message: KeyLeaseInput): Uint8Array {
+  const size = sizeOfKeyLease(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeKeyLease(buffer, size, message))
 }
 
 export interface SourceRecord {

@@ -152,7 +152,16 @@ export class ClientServices {
     this.cluster = newCluster(parts, options, requestTimeoutMs)
     const noteRole = async (): Promise<void> => this.noteRole?.()
     this.#maintenance = newMaintenance(parts, options, noteRole)
-    this.standby = new StandbyService({ applier, proposer, readIndex, spaceGuard, time, noteRole })
+    const maxAppendBytes = options.maxRequestBytes + GRPC_OVERHEAD_BYTES
+    this.standby = new StandbyService({
+      applier,
+      proposer,
+      readIndex,
+      spaceGuard,
+      time,
+      noteRole,
+      maxAppendBytes,
+    })
     this.#history = new HistoryService({ applier, time, readIndex, reads, headers, access })
   }
 

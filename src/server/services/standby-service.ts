@@ -6,12 +6,14 @@
  * format.
  */
 
+import type { Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import {
   PromotionService,
   type PromotionRequest,
   StandbyService as Rpc,
   type AppendRequest,
+  type KeyLeaseInput,
   type SetUsersRequest,
   type StandbyChange,
   type StandbyStatusInput,
@@ -20,6 +22,7 @@ import {
 import { STATUS, StatusError } from '../../rpc/status.ts'
 import type { Applier } from '../apply/applier.ts'
 import { ignoresBreak } from '../apply/apply-standby.ts'
+import { addToKeysDigest } from '../apply/keys-digest.ts'
 import { appendCost } from '../apply/quota.ts'
 import { usersDigest } from '../apply/source-users.ts'
 import type { StandbyState } from '../apply/standby.ts'
@@ -38,6 +41,7 @@ export interface StandbyServiceParts {
   readonly readIndex: Pick<ReadIndex, 'wait'>
   readonly spaceGuard: SpaceGuard
   readonly time: Pick<ClusterTime, 'nowMs'>
+  readonly maxAppendBytes: number
   /** Resolves once the backup has the cluster's role, or has failed to get it in time. */
   readonly noteRole: () => Promise<void>
 }
@@ -99,8 +103,8 @@ export class StandbyService {
     })
   }
 
-  async #status({ withLeases, withUsers }: StatusRequest): Promise<StandbyStatusInput> {
-    const { applier, readIndex, time } = this.#parts
+  async #status({ withLeases, withUsers, key }: StatusRequest): Promise<StandbyStatusInput> {
+    const { applier, readIndex, time, maxAppendBytes } = this.#parts
     const read = await readIndex.wait()
     if (read !== 'ready') throw etcdError(read)
     const { record, memberAddresses } = this.#checkStandby()
@@ -111,7 +115,17 @@ export class StandbyService {
       nowMs: time.nowMs(),
       leases: withLeases ? applier.leases.state() : [],
       usersDigest: withUsers ? usersDigest(applier.auth.state()) : 0,
+      keyLease: this.#leaseOf(key),
+      maxAppendBytes,
     }
+  }
+
+  #leaseOf(key: Key): KeyLeaseInput | undefined {
+    const { leases } = this.#parts.applier
+    const lease = leases.get(leases.leaseOf(key))
+    if (lease === undefined) return undefined
+    const keys = leases.keysOf(lease)
+    return { lease: lease.id, count: keys.length, keysDigest: keys.reduce(addToKeysDigest, 0) }
   }
 
   async #append(value: AppendRequest, caller: Caller): Promise<StandbyStatusInput> {

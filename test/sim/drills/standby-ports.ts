@@ -223,7 +223,6 @@ export class DrillProcess {
       keysDigest: (revision) => ask(() => keysOf(cluster, revision)),
       count: (key, end) =>
         ask(() => cluster.applier.store.count(keyRange(key, end), cluster.revision)),
-      leaseOf: async () => undefined,
     }
   }
 }
