@@ -107,7 +107,8 @@ export class LocalKeys {
       logger: this.#logger,
     })
     const creates = ranges.map((range) => {
-      const value = { ...range, startRevision: revision + 1 }
+      // The first fragment ends the wait, so the rest of a large revision is never read.
+      const value = { ...range, startRevision: revision + 1, fragment: true }
       return encodeWatchRequest({ requestUnion: { case: 'createRequest', value } })
     })
     let timer: NodeJS.Timeout | undefined

@@ -27,8 +27,6 @@ export interface WireKeyValue {
 export interface KeyEvent {
   readonly isDeletion: boolean
   readonly now: KeyValue
-  /** The previous version; undefined for a new key. */
-  readonly before: KeyValue | undefined
 }
 
 interface WatchMessage {
@@ -40,7 +38,6 @@ interface WatchMessage {
   readonly events?: readonly {
     readonly type?: 'DELETE'
     readonly kv: WireKeyValue
-    readonly prev_kv?: WireKeyValue
   }[]
 }
 
@@ -161,7 +158,7 @@ export async function readFolder(folder: Bytes, isKeysOnly = false): Promise<Key
   }
 }
 
-/** Yields the changes of a key or a prefix, starting at `startRevision`. */
+/** Yields the changes of a key or a prefix from `startRevision` on. A large revision comes in parts. */
 export async function* watchKeys(
   key: Bytes,
   isPrefix: boolean,
@@ -171,13 +168,13 @@ export async function* watchKeys(
   const range = isPrefix
     ? { key: key === '' ? 'AA==' : toBase64(key), range_end: toBase64(endOfPrefix(key)) }
     : { key: toBase64(key) }
-  const request = { create_request: { ...range, start_revision: startRevision, prev_kv: true } }
+  const request = { create_request: { ...range, start_revision: startRevision, fragment: true } }
   for await (const message of stream<WatchMessage>('v3/watch', request, abort)) {
+    if (message.compact_revision !== undefined) throw new Error(t('watchCompacted'))
     if (message.canceled === true) throw new Error(message.cancel_reason ?? 'canceled')
     const events = (message.events ?? []).map((event) => ({
       isDeletion: event.type === 'DELETE',
       now: fromWire(event.kv),
-      before: event.prev_kv && fromWire(event.prev_kv),
     }))
     yield { revision: Number(message.header.revision ?? 0), events }
   }
