@@ -104,7 +104,7 @@ export async function* followRevisions(
   }
   const all = { key: ZERO_KEY, rangeEnd: ZERO_KEY, after: from.revision }
   const options = { signal, progressMs, metadata, repeats: true, onBreak: onOutage, onBehind }
-  for await (const { response } of watchAndResume(client, [all], { ...options, slices: true })) {
+  for await (const { response } of watchAndResume(client, [all], { ...options, wholeBytes: 0 })) {
     const batch = cursor.advance(response)
     // An empty batch would suggest that the whole repeated revision has passed its check.
     if (batch.revisions.length > 0 || !response.fragment) yield batch

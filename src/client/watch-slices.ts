@@ -9,9 +9,8 @@ const SLICE_BYTES = 64 * 1024
 const EVENTS_TAG = 0x5a
 
 /**
- * Yields a stream's responses. `fragment` is set exactly if the next response continues the last
- * revision of this one, so a revision never ends with an empty response. A cancellation may
- * interrupt a revision.
+ * Yields a stream's responses. One with `fragment` has events of a single revision, and the next
+ * response has more of them, unless it is a cancellation.
  */
 export async function* slicesIn(
   messages: AsyncIterable<Uint8Array>,
@@ -27,31 +26,43 @@ export async function* slicesIn(
       }
       const events = held === undefined ? [...response.events] : [held, ...response.events]
       held = response.fragment ? events.pop() : undefined
-      const last = events.at(-1)
-      if (last === undefined) continue
-      const fragment = held !== undefined && revisionOf(held) === revisionOf(last)
-      yield { ...response, events, fragment }
+      const unfinished = held ? events.splice(startOfRevision(events, revisionOf(held))) : []
+      if (events.length > 0) yield { ...response, events, fragment: false }
+      if (unfinished.length > 0) yield { ...response, events: unfinished }
     }
   }
 }
 
-/** Joins slices into responses of whole revisions. It drops a revision that is interrupted. */
+/** Joins the slices of a revision up to `maxBytes`. It drops those that a cancellation interrupts. */
 export async function* joined(
   slices: AsyncIterable<WatchResponse>,
+  maxBytes: number,
 ): AsyncGenerator<WatchResponse, void> {
   let parts: (readonly Event[])[] = []
+  let bytes = 0
   for await (const slice of slices) {
     parts.push(slice.events)
-    if (slice.fragment) continue
+    if (slice.fragment && (bytes += sizeOf(slice.events)) <= maxBytes) continue
     const response =
       parts.length === 1 || slice.canceled ? slice : { ...slice, events: parts.flat() }
     parts = []
+    bytes = 0
     yield response
   }
 }
 
 export function revisionOf({ kv }: Event): number {
   return kv === undefined ? 0 : decodeKeyValue(kv).modRevision
+}
+
+/** Returns the index at which the last revision begins if it is `revision`, or else the length. */
+function startOfRevision(events: readonly Event[], revision: number): number {
+  if (events[0] !== undefined && revisionOf(events[0]) === revision) return 0
+  return events.findLastIndex((event) => revisionOf(event) !== revision) + 1
+}
+
+function sizeOf(events: readonly Event[]): number {
+  return events.reduce((sum, { kv, prevKv }) => sum + (kv?.length ?? 0) + (prevKv?.length ?? 0), 0)
 }
 
 /** etcd sends a revision of any size as one message, whose events would cost far more as objects. */

@@ -44,10 +44,10 @@ export interface WatchStreamOptions extends Pick<StreamOptions, 'metadata'> {
   /** Asks for progress this often, while the caller waits for a response. */
   readonly progressMs?: number
   /**
-   * Yields a large revision in several responses, all but the last with `fragment` set. Without
-   * it, each response has whole revisions.
+   * A revision of more bytes than this comes in several responses, all but the last with `fragment`
+   * set. By default, each response has whole revisions.
    */
-  readonly slices?: boolean
+  readonly wholeBytes?: number
 }
 
 /** Leaves the responses encoded, for `slicesIn`. */
@@ -69,7 +69,13 @@ const PROGRESS_REQUEST: WatchRequestInput = { requestUnion: { case: 'progressReq
 export async function* watchOnce(
   client: EtcdClient,
   watches: readonly WatchCreateRequestInput[],
-  { signal, keepsMember = false, progressMs, metadata, slices }: WatchStreamOptions = {},
+  {
+    signal,
+    keepsMember = false,
+    progressMs,
+    metadata,
+    wholeBytes = Infinity,
+  }: WatchStreamOptions = {},
 ): AsyncGenerator<WatchAnswer, never> {
   const call = await client
     .service(ENCODED_WATCH)
@@ -86,8 +92,7 @@ export async function* watchOnce(
   signal?.addEventListener('abort', abort)
   if (signal?.aborted === true) abort()
   try {
-    const responses = slicesIn(call.answers())
-    for await (const response of slices ? responses : joined(responses)) {
+    for await (const response of joined(slicesIn(call.answers()), wholeBytes)) {
       throwIfShortOfMemory(response)
       isWaiting = false
       yield { response, askProgress, renewLogin: () => call.renewLogin() }
@@ -111,8 +116,13 @@ export interface ResumableWatch extends WatchCreateRequestInput {
   readonly after?: number | undefined
 }
 
+interface Position extends ResumableWatch {
+  /** The caller also has this many events of the next revision. */
+  readonly taken?: number
+}
+
 export interface ResumeOptions extends WatchStreamOptions, Pick<RetryOptions, 'onBreak'> {
-  /** Also yields the events of the revision at which a watch resumes. */
+  /** Also yields the events of the revision at which a watch resumes, and of an unfinished one. */
   readonly repeats?: boolean
   /**
    * For a single watch: requested progress moves its position. See watch-progress.ts for when to
@@ -133,7 +143,7 @@ export async function* watchAndResume(
   options: ResumeOptions,
 ): AsyncGenerator<WatchAnswer, void> {
   const { signal, repeats = false, trustsProgress, onBreak, onBehind } = options
-  const positions = [...watches]
+  const positions: Position[] = [...watches]
   let hasStarted = watches.some(({ after }) => after !== undefined)
   let mayLogIn = true
   let learners = 0
@@ -143,6 +153,7 @@ export async function* watchAndResume(
   const retries = new Retries(client, { signal, mayRetry, onBreak })
   while (!signal?.aborted) {
     const starts = [...positions]
+    const toSkip = starts.map(({ taken = 0 }) => taken)
     try {
       for await (const answer of watchOnce(client, starts.map(requestOf), options)) {
         const { response } = answer
@@ -159,7 +170,9 @@ export async function* watchAndResume(
         learners = 0
         const index = trustsProgress ? 0 : Number(response.watchId)
         const { after = 0 } = starts[index] ?? {}
-        const isCompactedAtNext = after > 0 && response.compactRevision === after + 1 && !repeats
+        // A compaction may remove events of its revision, so those to skip could not be counted.
+        const mayRestart = after > 0 && !repeats && !positions.some(({ taken }) => taken)
+        const isCompactedAtNext = mayRestart && response.compactRevision === after + 1
         if (isCompactedAtNext && (await keepsCompactedDeletions(client))) {
           for (const [at, one] of positions.entries()) {
             if (one.after === after)
@@ -169,7 +182,9 @@ export async function* watchAndResume(
         }
         if (created && !canceled && (header?.revision ?? 0) < after)
           await onBehind?.(response, after)
-        const fresh = repeats ? events : eventsAfter(after, events)
+        const later = repeats ? events : eventsAfter(after, events)
+        const fresh = repeats ? events : later.slice(toSkip[index])
+        toSkip[index] = (toSkip[index] ?? 0) - (later.length - fresh.length)
         if (fresh.length === 0 && events.length > 0) continue
         // A server that ends each watch right after creating it must not reset the backoff.
         if (!created && !canceled) {
@@ -179,9 +194,9 @@ export async function* watchAndResume(
         }
         // A requested progress response has no watch's id, and may be ahead of the events.
         const watch = positions[index]
-        if (watch !== undefined)
-          positions[index] = { ...watch, after: positionAfter(watch, response) }
-        yield { ...answer, response: { ...response, events: fresh } }
+        const yielded = { ...response, events: fresh }
+        if (watch !== undefined) positions[index] = advanced(watch, yielded)
+        yield { ...answer, response: yielded }
       }
     } catch (error) {
       mayLogIn = true
@@ -257,7 +272,7 @@ async function keepsCompactedDeletions(client: EtcdClient): Promise<boolean> {
   return major > 3 || (major === 3 && minor >= 6)
 }
 
-function requestOf({ after, ...watch }: ResumableWatch): WatchCreateRequestInput {
+function requestOf({ after, taken: _taken, ...watch }: Position): WatchCreateRequestInput {
   return after === undefined ? watch : { ...watch, startRevision: Math.max(after, 1) }
 }
 
@@ -270,16 +285,18 @@ function isFromNow({ after, startRevision = 0 }: ResumableWatch): boolean {
   return after === undefined && startRevision === 0
 }
 
-function positionAfter(
-  watch: ResumableWatch,
-  { header, created, canceled, events, fragment }: WatchResponse,
-): number | undefined {
+function advanced(watch: Position, response: WatchResponse): Position {
+  const { header, created, canceled, events, fragment } = response
+  const { after, startRevision = 0, taken = 0 } = watch
   const last = events.at(-1)
-  const { after, startRevision = 0 } = watch
   // The header of a response with events may be ahead of them.
-  if (last !== undefined) return Math.max(after ?? 0, revisionOf(last) - (fragment ? 1 : 0))
-  if (canceled || (created && !isFromNow(watch))) return after
-  return Math.max(after ?? startRevision - 1, header?.revision ?? 0)
+  if (last !== undefined) {
+    if (!fragment) return { ...watch, after: revisionOf(last), taken: 0 }
+    const before = Math.max(after ?? 0, revisionOf(last) - 1)
+    return { ...watch, after: before, taken: taken + events.length }
+  }
+  if (canceled || taken > 0 || (created && !isFromNow(watch))) return watch
+  return { ...watch, after: Math.max(after ?? startRevision - 1, header?.revision ?? 0) }
 }
 
 export function cancellationOf(response: WatchResponse): Error {

@@ -1,7 +1,7 @@
 /**
  * Changes received from the source and not yet written to the target. Only the last change of each
  * key is kept, so a lagging target catches up in a few large steps. Each step ends on a revision
- * boundary.
+ * boundary, unless that revision is very large.
  */
 
 import type { Key } from '../base/key.ts'
@@ -9,8 +9,10 @@ import type { TargetChange } from './differences.ts'
 
 export interface SourceStep {
   readonly changes: readonly TargetChange[]
-  /** The source revision after these changes. */
+  /** The last source revision that is complete after these changes. */
   readonly revision: number
+  /** The changes include a part of the next revision. */
+  readonly isPartial: boolean
 }
 
 export interface MergedStep extends SourceStep {
@@ -23,23 +25,27 @@ export interface MergedStep extends SourceStep {
 
 /** Reading from the source pauses while the backlog is larger than this. */
 const WAITING_BYTES_MAX = 8 * 1024 * 1024
+/** The memory that a change takes besides its key and value. */
+const CHANGE_BYTES = 100
 
 export class Backlog {
   #changes = new Map<Key, TargetChange>()
   #bytes = 0
   #revision = 0
   #changedAt = 0
+  #isPartial = false
   #hasUpdate = false
   #wake: () => void = () => undefined
 
   /** Resolves when the backlog has room for more. */
-  async add(changes: readonly TargetChange[], revision: number): Promise<void> {
+  async add({ changes, revision, isPartial }: SourceStep): Promise<void> {
     for (const change of changes) {
       this.#changes.set(change.key, change)
-      this.#bytes += change.key.length + (change.value?.length ?? 0)
+      this.#bytes += CHANGE_BYTES + change.key.length + (change.value?.length ?? 0)
     }
     this.#revision = Math.max(this.#revision, revision)
     if (changes.length > 0) this.#changedAt = revision
+    this.#isPartial = isPartial
     this.#hasUpdate = true
     this.#wake()
     while (this.#bytes > WAITING_BYTES_MAX) await this.#nextWake()
@@ -49,7 +55,12 @@ export class Backlog {
   async take(): Promise<MergedStep> {
     while (!this.#hasUpdate) await this.#nextWake()
     const changes = [...this.#changes.values()]
-    const step = { changes, revision: this.#revision, changedAt: this.#changedAt }
+    const step = {
+      changes,
+      revision: this.#revision,
+      changedAt: this.#changedAt,
+      isPartial: this.#isPartial,
+    }
     this.#changes = new Map()
     this.#bytes = 0
     this.#hasUpdate = false

@@ -10,7 +10,7 @@ import { carryUsers, cutOver, type EqualState } from './cut-over.ts'
 import type { CopyPosition } from './position-key.ts'
 import type { CarriedUsers, CutoverSummary, SessionParts } from './options.ts'
 import { rangeUnder, readableKey, sourceRange } from './sections.ts'
-import { stepOf } from './source-watch.ts'
+import { stepOf, WHOLE_REVISION_BYTES } from './source-watch.ts'
 import type { TargetWriter } from './target-writer.ts'
 
 /** How often to poll the source's revision. */
@@ -98,12 +98,12 @@ export class ImportSession {
   async #listen(backlog: Backlog, onCreated: (askProgress: () => void) => void): Promise<never> {
     const { source, sections } = this.#parts
     const watch = { ...sourceRange(sections), startRevision: this.#writer.position.revision }
-    const answers = watchOnce(source, [watch])
+    const answers = watchOnce(source, [watch], { wholeBytes: WHOLE_REVISION_BYTES })
     for (;;) {
       const { response, askProgress } = (await answers.next()).value
-      const { changes, revision } = stepOf(response, sections)
+      const step = stepOf(response, sections)
       if (response.created) onCreated(askProgress)
-      else await backlog.add(changes, revision)
+      else await backlog.add(step)
     }
   }
 
@@ -126,17 +126,19 @@ export class ImportSession {
     let carried: CarriedUsers | string | undefined
     let wasInSync = false
     for (;;) {
-      const { changes, revision, changedAt } = await backlog.take()
+      const { changes, revision, changedAt, isPartial } = await backlog.take()
       if (changes.length > 0) {
         if (equal !== undefined)
           report('the source is still receiving writes: waiting for them to stop')
         equal = carried = undefined
-        await this.#writer.write(changes, { revision: changedAt })
+        // A part of the repeated revision must not move the position back.
+        const reached = Math.max(changedAt, this.#writer.position.revision)
+        await this.#writer.write(changes, { revision: reached })
         metrics.countChanges(changes.length)
       }
       lag.reach(revision)
       await renewal.reach(revision)
-      if (!lag.isInStep) continue
+      if (isPartial || !lag.isInStep) continue
       if (!cutsOver) {
         if (!wasInSync) {
           report('in sync: now copying changes as they happen')

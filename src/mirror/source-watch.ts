@@ -9,14 +9,16 @@ import type { TargetChange } from './differences.ts'
 import { isPositionKey } from './position-key.ts'
 import { targetKey, type Section } from './sections.ts'
 
+/** A larger revision fits in no transaction of the default size, so it is copied in parts. */
+export const WHOLE_REVISION_BYTES = 2 * 1024 * 1024
+
 /** The source has compacted history that has not been copied yet. */
 export class CompactedError extends Error {
   override readonly name = 'CompactedError'
 }
 
-/** A step ends on a revision boundary: a response has all changes of a revision or none. */
 export function stepOf(response: WatchResponse, sections: readonly Section[]): SourceStep {
-  const { header, events, canceled, compactRevision, cancelReason } = response
+  const { header, events, canceled, compactRevision, cancelReason, fragment } = response
   if (compactRevision > 0) throw new CompactedError()
   if (canceled) throw new CallError(STATUS.UNAVAILABLE, `the watch was cancelled: ${cancelReason}`)
   const changes: TargetChange[] = []
@@ -30,5 +32,5 @@ export function stepOf(response: WatchResponse, sections: readonly Section[]): S
     if (key === undefined) continue
     changes.push({ key, value: type === Event_EventType.DELETE ? undefined : value })
   }
-  return { changes, revision }
+  return { changes, revision: fragment ? revision - 1 : revision, isPartial: fragment }
 }

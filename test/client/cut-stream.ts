@@ -25,6 +25,8 @@ export interface StreamPlan {
   readonly cuts: readonly number[]
 }
 
+export const CUTS_MAX = 3
+
 const change = fc.record({
   key: fc.constantFrom('a', 'b', 'c', 'd', 'e'),
   // A few large values make the client cut a message itself.
@@ -38,7 +40,7 @@ export const streamPlans: fc.Arbitrary<StreamPlan> = fc.record({
       all.flatMap((changes, at) => changes.map((one) => ({ ...one, revision: at + 2 }))),
     ),
   sizes: fc.array(fc.nat(9), { maxLength: 4 }).map((sizes) => [...sizes, 3]),
-  cuts: fc.array(fc.nat(6), { maxLength: 3 }),
+  cuts: fc.array(fc.nat(6), { maxLength: CUTS_MAX }),
 })
 
 export class CutMember extends EtcdClient {

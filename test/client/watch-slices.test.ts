@@ -2,14 +2,15 @@
 
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
-import { keyFromText } from '../../src/base/key.ts'
+import { EMPTY_KEY, keyFromText } from '../../src/base/key.ts'
 import { followRevisions } from '../../src/client/revision-feed.ts'
 import { RevisionMark } from '../../src/client/revision-mark.ts'
 import { RetryPauses } from '../../src/client/retry-pauses.ts'
-import { watchAndResume } from '../../src/client/watch.ts'
+import { watchAndResume, watchOnce } from '../../src/client/watch.ts'
 import { decodeKeyValue, encodeKeyValue } from '../../src/codec/generated/mvccpb.ts'
+import { stepOf } from '../../src/mirror/source-watch.ts'
 import { encodeTombstone } from '../../src/mvcc/kv.ts'
-import { CutMember, streamPlans, type Change, type StreamPlan } from './cut-stream.ts'
+import { CutMember, CUTS_MAX, streamPlans, type Change, type StreamPlan } from './cut-stream.ts'
 
 function changeOf(revision: number, record: Uint8Array): Change {
   const { key, value, version } = decodeKeyValue(record)
@@ -34,6 +35,37 @@ test('a watch yields each revision once and whole', () =>
       expect(seen).toEqual(history.filter(({ revision }) => revision <= reached))
       if (reached === last) break
     }
+  }))
+
+test('a watch in slices yields each event once, and marks the unfinished revisions', () =>
+  forAnyCuts(async (member, { history }) => {
+    const seen: Change[] = []
+    for await (const { response } of watchAndResume(member, [{ after: 1 }], { wholeBytes: 0 })) {
+      if (response.created) continue
+      seen.push(...response.events.map(({ kv }) => changeOf(decodeKeyValue(kv!).modRevision, kv!)))
+      expect(seen).toEqual(history.slice(0, seen.length))
+      expect(response.fragment).toBe(history[seen.length]?.revision === seen.at(-1)?.revision)
+      if (seen.length === history.length) break
+    }
+  }))
+
+test('an import that resumes at its recorded position reaches the state of the source', () =>
+  forAnyCuts(async (member, { history }, last) => {
+    const target = new Map<string, number | undefined>()
+    const sections = [{ from: EMPTY_KEY, to: EMPTY_KEY }]
+    let position = 1
+    const session = async (): Promise<void> => {
+      const watch = { startRevision: position }
+      for await (const { response } of watchOnce(member, [watch], { wholeBytes: 0 })) {
+        const { changes, revision } = stepOf(response, sections)
+        for (const { key, value } of changes) target.set(key, value?.length)
+        if (changes.length > 0) position = Math.max(position, revision)
+        if (position === last) return
+      }
+    }
+    for (let cuts = 0; cuts <= CUTS_MAX && position < last; cuts++)
+      await session().catch(() => undefined)
+    expect(target).toEqual(new Map(history.map(({ key, bytes }) => [key, bytes])))
   }))
 
 test('a feed yields slices of bounded size that add up to each revision', () =>

@@ -13,6 +13,7 @@ import { currentRevision } from '../../client/revision-feed.ts'
 import { cancellationOf } from '../../client/watch.ts'
 import type * as pb from '../../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../../codec/generated/mvccpb.ts'
+import { WHOLE_REVISION_BYTES } from '../../mirror/source-watch.ts'
 import { clientOptions, type ClientFlags } from '../client-options.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
@@ -67,7 +68,8 @@ export async function makeMirror(
       return revision
     }
     const watch = { ...range, ...(rev > 1 ? { startRevision: rev } : { after: await copyAll() }) }
-    for await (const { response } of watchWithProgress(source, watch, { onBreak: reportBreak })) {
+    const options = { onBreak: reportBreak, wholeBytes: WHOLE_REVISION_BYTES }
+    for await (const { response } of watchWithProgress(source, watch, options)) {
       if (response.canceled) throw cancellationOf(response)
       for (const success of transactionsOf(response.events, renamed, flags.maxTxnOps)) {
         await write(success.length, () => destination.kv.txn({ success }))

@@ -74,7 +74,8 @@ async function follow(
   { request, program }: Watch,
   onCreated?: (askProgress: () => void) => void,
 ): Promise<string> {
-  const options = { onBreak: reportBreak }
+  // The other formats print whole responses, and scripts expect whole revisions in them.
+  const options = { onBreak: reportBreak, wholeBytes: flags.writeOut === 'simple' ? 0 : Infinity }
   // An interactive user asks for progress, and must see exactly those responses.
   const answers = onCreated
     ? watchAndResume(client, [request], options)

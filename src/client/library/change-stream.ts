@@ -51,7 +51,8 @@ export function watchCalls(
     requests.throwIfStopped(signal)
   }
 
-  async function* watchRevisions(key: string, options: ChangeOptions = {}) {
+  /** Yields a revision in several parts if it has more than `wholeBytes`. */
+  async function* revisionParts(key: string, wholeBytes: number, options: ChangeOptions = {}) {
     const range = names.range(key, options.prefix)
     const probe = { key: range.key, countOnly: true }
     const { signal, after: given } = options
@@ -66,17 +67,20 @@ export function watchCalls(
       if (now < seen) throw historyLost(`the cluster is at revision ${now}, before ${seen}`)
     }
     yield* follow(key, signal, async function* (resume) {
-      const answers = watchWithProgress(client, watch, { ...resume, onBehind }, clock)
+      const answers = watchWithProgress(client, watch, { ...resume, onBehind, wholeBytes }, clock)
       for await (const { response } of answers) {
         if (response.compactRevision !== 0) throw historyLost(cancelReasonOf(response))
         if (response.canceled) throw cancellationOf(response)
-        yield* revisionsIn(response.events.map((event) => changeOf(names, event)))
+        const changes = response.events.map((event) => changeOf(names, event))
+        for (const part of revisionsIn(changes)) yield { part, isLast: !response.fragment }
       }
     })
   }
 
   return {
-    watchRevisions,
+    async *watchRevisions(key, options) {
+      for await (const { part } of revisionParts(key, Infinity, options)) yield part
+    },
     watchHolder: (name, options) =>
       follow(name, options?.signal, async function* (resume) {
         for await (const owner of queueOwners(client, names.key(name), resume)) {
@@ -84,17 +88,20 @@ export function watchCalls(
         }
       }),
     async *watch(key, options) {
-      for await (const { revision, changes } of watchRevisions(key, options)) {
+      for await (const { part, isLast } of revisionParts(key, 0, options)) {
+        const { revision, changes } = part
         for (const [index, change] of changes.entries()) {
           requests.throwIfStopped(options?.signal)
-          yield { ...change, position: index === changes.length - 1 ? revision : revision - 1 }
+          yield {
+            ...change,
+            position: isLast && index === changes.length - 1 ? revision : revision - 1,
+          }
         }
       }
     },
   }
 }
 
-/** Servers never split a revision between responses, unless a watch asks for fragments. */
 function* revisionsIn(changes: readonly WatchedChange[]): Generator<WatchedRevision, void> {
   let start = 0
   for (const [index, { revision }] of changes.entries()) {

@@ -53,7 +53,10 @@ export async function* queueOwners(
     const owner = kvs[0] && decodeKeyValue(kvs[0])
     if (isFirst || owner?.modRevision !== shown?.modRevision) yield { header, kvs }
     shown = owner
-    const answers = watchAndResume(client, [{ ...queueRange(name), after }], options)
+    const answers = watchAndResume(client, [{ ...queueRange(name), after }], {
+      ...options,
+      wholeBytes: 0,
+    })
     watching: for await (const { response } of answers) {
       if (response.canceled && response.compactRevision === 0) throw cancellationOf(response)
       // After a compaction or a restore, only a read can tell the owner.
