@@ -272,7 +272,9 @@ class Drill implements Site {
     const { draws, source } = this
     // If a fence has closed the only way, the operator runs the command beside the source.
     const needsSource = action === Action.FENCED || action === Action.ABORT
-    const isShutOut = this.route === 'only a balancer' && needsSource && !source.isReady
+    // A standby that has become an ordinary cluster no longer knows the members' addresses.
+    const hasOneWay = this.route === 'only a balancer' || !this.standby.applier.standby.state
+    const isShutOut = hasOneWay && needsSource && !source.isReady
     const process = new DrillProcess(this, 'promote', isShutOut ? 'a member' : this.route)
     const interrupt = new AbortController()
     const { lockTtlMs = 60 * SECOND } = this.#fault
