@@ -111,19 +111,6 @@ export async function* followRevisions(
   }
 }
 
-/** Joins the slices of each revision into one, which takes memory without a bound. */
-export async function* inWholeRevisions(feed: AsyncIterable<FeedBatch>): AsyncGenerator<FeedBatch> {
-  let parts: (readonly FeedChange[])[] = []
-  for await (const batch of feed) {
-    const revisions = batch.revisions.flatMap((slice) => {
-      if (slice.firstSub === 0) parts = []
-      parts.push(slice.changes)
-      return slice.isLast ? [{ ...slice, firstSub: 0, changes: parts.flat() }] : []
-    })
-    yield { ...batch, revisions }
-  }
-}
-
 /** Reads the cluster's revision linearizably. The user must be allowed to read `key`. */
 export async function currentRevision(client: EtcdClient, key = ZERO_KEY): Promise<number> {
   return (await client.kv.range({ key, countOnly: true })).header?.revision ?? 0
