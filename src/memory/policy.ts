@@ -31,7 +31,7 @@ const TIGHT_STEPS = 3
  * they hold less than this many times the room that is still free.
  */
 const SHARES = { address: 3, name: 7 }
-/** V8 aborts a heap that is fuller than this, once its collections take most of the time. */
+/** V8 spends most of its time collecting a heap that is fuller than this. */
 const USABLE_HEAP_SHARE = 0.85
 /** The kernel's structures for an idle socket, as measured. */
 const SOCKET_KERNEL_BYTES = 4096

@@ -31,6 +31,8 @@ const KERNEL_AGE_MS = { resident: 25, sockets: 1000 }
  * collections are too short and rare to matter.
  */
 const SMALL_BYTES = 48 * 1024 * 1024
+/** `#allowFullHeap` runs once this share of the heap is in use. V8's own rule starts at 80%. */
+const FULL_HEAP_SHARE = 0.7
 /**
  * The size of the slabs from which Node allocates small buffers. A short record or response that
  * waits in a queue keeps its whole slab alive, so we avoid the 64 KiB slabs of newer Node releases.
@@ -47,7 +49,8 @@ export function governProcess(budget: MemoryBudget): MemoryGovernor {
   // the sockets of other programs.
   const sockets = isMainThread && budget.keySource === 'container' ? socketCounter() : undefined
   const limits = { ...budget, heapLimitBytes: heapLimitBytes() }
-  return new MemoryGovernor(limits, { nowMs: () => performance.now() }, new Sampler(sockets))
+  const sampler = new Sampler(limits.heapLimitBytes, sockets)
+  return new MemoryGovernor(limits, { nowMs: () => performance.now() }, sampler)
 }
 
 class Sampler implements GovernedProcess {
@@ -62,8 +65,11 @@ class Sampler implements GovernedProcess {
    * Whether `#countBuffersWithHeap` has yet to run. Only Node 24 to 26 are known to have its flag.
    */
   #needsBufferFlag = isMainThread && /^2[456]\./.test(process.versions.node)
+  /** The heap's size at which `#allowFullHeap` runs, or Infinity once it has. */
+  #fullHeapBytes: number
 
-  constructor(sockets?: SocketCounter) {
+  constructor(heapLimit: number, sockets?: SocketCounter) {
+    this.#fullHeapBytes = isMainThread ? heapLimit * FULL_HEAP_SHARE : Infinity
     // Reset V8's flags before the compile cache is saved at exit. The next start accepts that cache
     // only if it was saved with the same flags.
     process.prependOnceListener('exit', () => this.tuneHeap(0, false))
@@ -79,6 +85,7 @@ class Sampler implements GovernedProcess {
     const { external_memory: bufferBytes } = heap
     if (this.#needsBufferFlag && Math.max(heapBytes, bufferBytes) >= SMALL_BYTES)
       this.#countBuffersWithHeap()
+    if (heapBytes >= this.#fullHeapBytes) this.#allowFullHeap()
     // Only Linux tells mapped files apart. Elsewhere, the heap and the buffers give an estimate.
     const residentBytes =
       this.#resident.read(nowMs, isExact ? 0 : KERNEL_AGE_MS.resident) ||
@@ -134,6 +141,16 @@ class Sampler implements GovernedProcess {
   #countBuffersWithHeap(): void {
     this.#needsBufferFlag = false
     setFlagsFromString('--external-memory-accounted-in-global-limit')
+  }
+
+  /**
+   * Stops V8 from aborting a heap that is 80% full and collected most of the time. Long keys at
+   * their limit come within 2 MiB of that, which the work in flight exceeds. V8 still aborts when
+   * the heap is exhausted. The flag is set late, because it invalidates the compile cache.
+   */
+  #allowFullHeap(): void {
+    this.#fullHeapBytes = Infinity
+    setFlagsFromString('--no-detect-ineffective-gcs-near-heap-limit')
   }
 }
 
