@@ -12,7 +12,7 @@ import { MemoryStop } from './cluster/memory-stop.ts'
 import { PeerCalls } from './cluster/peer-calls.ts'
 import { Peers } from './cluster/peers.ts'
 import { Removal } from './cluster/removal.ts'
-import { isDiskSlow } from './cluster/slow-disk.ts'
+import { isDiskSlow, isStateFarBehind } from './cluster/slow-disk.ts'
 import { StateGuard } from './cluster/state-guard.ts'
 import { CommittedEntries } from './committed-entries.ts'
 import {
@@ -119,7 +119,7 @@ function buildLeadership(
       'its state is corrupt': () => stateGuard.refusal() !== undefined,
       'its disk cannot keep up': () => isDiskSlow({ raftNode, backlog, peers }, electionTimeoutMs),
       'its state is far behind': () =>
-        raftNode.isApplyBehind && applier.appliedTerm < raftNode.term,
+        isStateFarBehind({ raftNode, applier, backlog }, electionTimeoutMs),
       'its entries are lost': () => commitWatch.isStuck,
     },
     appliedTerm: () => applier.appliedTerm,

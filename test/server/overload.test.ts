@@ -241,6 +241,18 @@ describe('a slow state disk', () => {
     expect(await cluster.run(keepAlive(near, 1), 100)).toBe(2)
   })
 
+  test('a leader that it has stopped from applying hands over after an election timeout', async () => {
+    const memory = { ...OPTIONS.memory, uncommittedBytes: LIMIT }
+    const { cluster, leader, near } = await start({ memory })
+    await cluster.run(grant(leader, 1, 5))
+    leader.recordDisk.hold()
+    for (let i = 0; i < 300; i++) void outcomeOf(put(leader, 'key', VALUE))
+    await cluster.advance(500)
+    expect(unapplied(leader)).toBeGreaterThan(0)
+    expect(cluster.currentLeader()?.name).toBe(leader.name)
+    expect(await cluster.run(keepAlive(near, 1), 1500)).toBe(5)
+  })
+
   test('stops even a leader from applying entries in the end', async () => {
     const memory = { ...OPTIONS.memory, uncommittedBytes: LIMIT }
     const cluster = await TestCluster.start({ size: 1, options: { memory } })

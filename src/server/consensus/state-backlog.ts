@@ -97,13 +97,18 @@ export class StateBacklog {
     return this.#isBehind
   }
 
+  /** For how long the disk has been writing a full backlog, or 0. */
+  get flushMs(): number {
+    return this.#flushMs ?? 0
+  }
+
   /** `afterMs` is the planned time since the previous tick. */
   tick(afterMs: number): void {
     if (this.#flushMs !== undefined) this.#flushMs += afterMs
     // A queue that is paced by `#room` stays just short of full.
     else if (this.#room < this.#limit / 4) inBackground('the state flush', this.#timeFlush())
     if (this.isBelowLowWater) this.#setBehind(false)
-    else if ((this.#flushMs ?? 0) >= this.#behindAfterMs) this.#setBehind(true)
+    else if (this.flushMs >= this.#behindAfterMs) this.#setBehind(true)
   }
 
   async #timeFlush(): Promise<void> {
