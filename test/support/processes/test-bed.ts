@@ -47,18 +47,21 @@ export interface RunningServer {
 }
 
 export class TestBed {
+  readonly #parent: string
   readonly #folders: string[] = []
   readonly #children = new Set<Child>()
   readonly #onExit = (): void => {
     for (const child of this.#children) child.signal('SIGKILL')
   }
 
-  constructor() {
+  /** The temporary folders are made in `parent`. */
+  constructor(parent = tmpdir()) {
+    this.#parent = parent
     process.once('exit', this.#onExit)
   }
 
   temporaryDirectory(): string {
-    const folder = mkdtempSync(join(tmpdir(), 'quorate-test-'))
+    const folder = mkdtempSync(join(this.#parent, 'quorate-test-'))
     this.#folders.push(folder)
     return folder
   }

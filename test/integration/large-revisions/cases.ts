@@ -1,0 +1,46 @@
+/** Each way to make a large revision, with each shape of keys, in each size of container. */
+
+/** DNS and the service lists read this folder. */
+export const FOLDER = '/skydns/local/skydns/big/'
+export const FOLDER_END = '/skydns/local/skydns/big0'
+/** Sorts after all other keys. It is written after the large revision, and ends each watch. */
+export const LAST_KEY = `${FOLDER}zz`
+
+export const WAYS = ['a range deletion', 'a revocation', 'an expiry', 'a transaction'] as const
+export const SHAPES = {
+  'short keys': { keyBytes: 34, valueBytes: 20 },
+  'long keys': { keyBytes: 2000, valueBytes: 20 },
+  'large values': { keyBytes: 34, valueBytes: 15_000 },
+}
+
+export interface Case {
+  readonly mib: number
+  readonly way: (typeof WAYS)[number]
+  readonly shape: keyof typeof SHAPES
+}
+
+export const CASES: readonly Case[] = [128, 256, 512].flatMap((mib) =>
+  WAYS.flatMap((way) =>
+    (Object.keys(SHAPES) as Case['shape'][]).map((shape) => ({ mib, way, shape })),
+  ),
+)
+
+/** The cases that CI runs. */
+export function isSampled({ mib, way, shape }: Case): boolean {
+  if (mib > 128) return false
+  return shape === 'large values'
+    ? way === 'a transaction'
+    : shape === 'short keys' && way === 'an expiry'
+}
+
+export function titleOf({ mib, way, shape }: Case): string {
+  return `${way} of ${shape} in ${mib} MiB hurts no member, and reaches every reader`
+}
+
+export function keyAt({ shape }: Case, index: number): string {
+  return `${FOLDER}${String(index).padStart(8, '0')}`.padEnd(SHAPES[shape].keyBytes, 'k')
+}
+
+export function valueOf({ shape }: Case): string {
+  return '{"host":"10.0.0.1"}'.padEnd(SHAPES[shape].valueBytes)
+}
