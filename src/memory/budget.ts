@@ -133,8 +133,8 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
      */
     inflightBytes: shares.checkpointBytes,
     /**
-     * The limit for events in flight to a backup that is catching up through a watch. They use the
-     * room of `backupTailBytes`. A small member allows fewer, because each event is copied several
+     * The limit for bytes in flight to a backup: a snapshot, or the events of a watch. They use the
+     * room of `backupTailBytes`. A small member allows fewer, because they are copied several
      * times, and the copies would not fit once the keys are at their limit.
      */
     backupWindowBytes: isTight

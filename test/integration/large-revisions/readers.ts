@@ -77,7 +77,10 @@ export const READERS: Record<string, Reader> = {
 
   async 'the console'(site) {
     return async ({ deleted }) => {
-      const response = await site.open(1, '/ui/api/changes', { prefix: btoa(FOLDER), withinMs: 3 * WAIT_MS })
+      const response = await site.open(1, '/ui/api/changes', {
+        prefix: btoa(FOLDER),
+        withinMs: 3 * WAIT_MS,
+      })
       expect(((await json(response)) as Message)['keyCount']).toBeGreaterThan(deleted)
     }
   },
