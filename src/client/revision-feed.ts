@@ -1,6 +1,6 @@
 /**
- * Follows all keys of a cluster, Quorate or etcd, and yields consecutive revisions in slices, with the
- * records that the source stores. Appended to a snapshot, they reproduce the source's HashKV.
+ * Follows all keys of a cluster, Quorate or etcd, and yields consecutive revisions in slices, with
+ * the records that the source stores. Appended to a snapshot, they reproduce the source's HashKV.
  *
  * The revision at which a watch resumes arrives again. That exposes a source that was restored and
  * has written another history.

@@ -33,7 +33,9 @@ export async function* slicesIn(
   }
 }
 
-/** Joins the slices of a revision up to `maxBytes`. It drops those that a cancellation interrupts. */
+/**
+ * Joins the slices of a revision up to `maxBytes`. It drops those that a cancellation interrupts.
+ */
 export async function* joined(
   slices: AsyncIterable<WatchResponse>,
   maxBytes: number,
@@ -65,7 +67,9 @@ function sizeOf(events: readonly Event[]): number {
   return events.reduce((sum, { kv, prevKv }) => sum + (kv?.length ?? 0) + (prevKv?.length ?? 0), 0)
 }
 
-/** etcd sends a revision of any size as one message, whose events would cost far more as objects. */
+/**
+ * etcd sends a revision of any size as one message, whose events would cost far more as objects.
+ */
 function* fragmentsOf(message: Uint8Array): Generator<WatchResponse, void, void> {
   const { decode } = WatchService.watch.client
   if (message.length <= SLICE_BYTES) return yield decode(message)

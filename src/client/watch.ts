@@ -57,7 +57,10 @@ const ENCODED_WATCH = {
     client: { ...WatchService.watch.client, decode: (message: Uint8Array) => message },
   },
 }
-/** Asks Quorate for fragments. etcd ignores it, but would cut a watch's `fragment` in quadratic time. */
+/**
+ * Asks Quorate for fragments. etcd ignores it, but would cut a watch's `fragment` in quadratic
+ * time.
+ */
 const SLICES_METADATA = { 'quorate-slices': 'true' }
 
 const PROGRESS_REQUEST: WatchRequestInput = { requestUnion: { case: 'progressRequest', value: {} } }

@@ -13,7 +13,8 @@ const ACCEPTED = { programBytes: 24 * MIB, share: 0.8 }
 const LOADED = { programBytes: 20 * MIB, share: 0.95 }
 /**
  * The time of a collection grows with the number of objects, so each key or lease keeps some of
- * the heap free. V8 aborts an embedded server whose heap is 80% full and collected most of the time.
+ * the heap free. V8 aborts an embedded server whose heap is 80% full and collected most of the
+ * time.
  */
 const GC_RESERVE = { bytesEach: 64, shareMax: 0.15 }
 /** The average gap that a small object leaves in the heap's pages. */

@@ -1,6 +1,6 @@
 /**
- * Describes a large revision's deletions as ranges or as a lease, so that the standby can sweep them
- * and any number of them fits in an entry. It holds no more than one request.
+ * Describes a large revision's deletions as ranges or as a lease, so that the standby can sweep
+ * them and any number of them fits in an entry. It holds no more than one request.
  */
 
 import type { Key } from '../base/key.ts'

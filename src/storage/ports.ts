@@ -48,7 +48,9 @@ export interface LogBlock {
 
 export interface RecoveredLog {
   readonly hardState: HardState
-  /** Ascending from `compacted` + 1 to the last, without gaps after `evicted`. Empty in a new log. */
+  /**
+   * Ascending from `compacted` + 1 to the last, without gaps after `evicted`. Empty in a new log.
+   */
   readonly entries: readonly Entry[]
   /**
    * The entries up to this index were left on disk. Of those, `entries` has the membership changes,

@@ -5,7 +5,9 @@ import { TestBed } from '../support/processes/test-bed.ts'
 
 const HEAP_MIB = 50
 
-/** On SIGUSR2, holds 3 MiB as work in flight does, and collects as often as V8 may near its limit. */
+/**
+ * On SIGUSR2, holds 3 MiB as work in flight does, and collects as often as V8 may near its limit.
+ */
 const PROBE = `
   const collect = gc
   process.on('SIGUSR2', () => {

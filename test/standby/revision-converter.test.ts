@@ -52,7 +52,9 @@ async function convert(changes: FeedChange[], size: number, maxAppendBytes: numb
   return (await converter.add(slices.at(-1)!))!.changes
 }
 
-/** Returns the source's changes for a transaction of puts, and of deletions from one key to another. */
+/**
+ * Returns the source's changes for a transaction of puts, and of deletions from one key to another.
+ */
 function transaction(operations: readonly (number | readonly [number, number])[]): FeedChange[] {
   const live = new Set(KEYS)
   return operations.flatMap((operation) => {

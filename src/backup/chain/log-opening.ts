@@ -1,4 +1,6 @@
-/** Opens a log file. A large one is read from a local file, because a revision can have any size. */
+/**
+ * Opens a log file. A large one is read from a local file, because a revision can have any size.
+ */
 
 import { closeSync, openSync } from 'node:fs'
 import { borrowPath, type LogFiles, type StoredFile } from '../stores/backup-store.ts'
@@ -9,7 +11,9 @@ import { decodeLargeLog, decodeLog, type LogBody } from './log-format.ts'
 const IN_MEMORY_BYTES = 4 * 1024 * 1024
 
 export interface OpenLog {
-  /** Rejects with a LogFormatError if the file is damaged. The records are readable until `close`. */
+  /**
+   * Rejects with a LogFormatError if the file is damaged. The records are readable until `close`.
+   */
   decode(): Promise<LogBody>
   close(): Promise<void>
 }

@@ -44,7 +44,9 @@ interface BatchFields {
 export const FILE_BYTES = 8 * 1024 * 1024
 /** Only smaller files are merged and remembered: otherwise a busy log would be written twice. */
 export const SMALL_SHARE = 1 / 8
-/** A revision that comes in slices gets a file of its own at this size, or at that of a full file. */
+/**
+ * A revision that comes in slices gets a file of its own at this size, or at that of a full file.
+ */
 const SPOOL_BYTES = 2 * 1024 * 1024
 /** The source reports its progress twice per poll, so this many polls without it are an outage. */
 const OUTAGE_POLLS = 3

@@ -1,6 +1,6 @@
 /**
- * Collects the slices of one revision: in memory at first, and then in a scratch file that becomes a
- * log file of its own. Like any file, that appears whole or not at all, and so does the revision.
+ * Collects the slices of one revision: in memory at first, and then in a scratch file that becomes
+ * a log file of its own. Like any file, that appears whole or not at all, and so does the revision.
  *
  * The calls block, so that a folder that hangs takes no thread from libuv's pool.
  */

@@ -1,6 +1,7 @@
 /**
- * Reads changes from the member's store for its backup, a bounded part at a time. It holds no pin and
- * no scan between two parts, so a slow repository delays neither a compaction nor an installation.
+ * Reads changes from the member's store for its backup, a bounded part at a time. It holds no pin
+ * and no scan between two parts, so a slow repository delays neither a compaction nor an
+ * installation.
  */
 
 import { PackBuffer } from '../../base/pack-buffer.ts'

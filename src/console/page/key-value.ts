@@ -158,7 +158,9 @@ export async function readFolder(folder: Bytes, isKeysOnly = false): Promise<Key
   }
 }
 
-/** Yields the changes of a key or a prefix from `startRevision` on. A large revision comes in parts. */
+/**
+ * Yields the changes of a key or a prefix from `startRevision` on. A large revision comes in parts.
+ */
 export async function* watchKeys(
   key: Bytes,
   isPrefix: boolean,

@@ -146,7 +146,9 @@ function watchAll(
   return watches
 }
 
-/** Counts the clients' watchers, but not those of the standby, the import and the backup outside. */
+/**
+ * Counts the clients' watchers, but not those of the standby, the import and the backup outside.
+ */
 async function watcherCount(site: Site): Promise<number> {
   const counts = await Promise.all(
     [0, 1, 2].map((at) => site.metric(at, 'etcd_debugging_mvcc_watcher_total')),
