@@ -626,6 +626,21 @@ for (const { name, needs, start } of SERVERS) {
       expect(resumed).toEqual(['/saved/a', '/saved/a', '/saved/d'])
     })
 
+    test('yields a revision of many slices whole, or with one final position', async () => {
+      const db = await open({ endpoints })
+      const value = 'v'.repeat(100_000)
+      const { revision } = await db.txn({
+        success: [...'abcde'].map((n) => put(`/sliced/${n}`, value)),
+      })
+      const options = { prefix: true, after: revision - 1 }
+      const positions: number[] = []
+      for await (const { position } of db.watch('/sliced/', options)) {
+        if (positions.push(position - revision) === 5) break
+      }
+      expect(positions).toEqual([-1, -1, -1, -1, 0])
+      expect((await db.watchRevisions('/sliced/', options).next()).value?.changes).toHaveLength(5)
+    })
+
     test('never skips a deletion at which the history is compacted', async () => {
       const db = await open({ endpoints })
       const after = (await db.put('/gone', '')).revision

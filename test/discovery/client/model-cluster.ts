@@ -5,7 +5,7 @@
 import type { Key } from '../../../src/base/key.ts'
 import { CallError } from '../../../src/client/client-call.ts'
 import type { EtcdClient } from '../../../src/client/etcd-client.ts'
-import type * as pb from '../../../src/codec/generated/etcdserverpb.ts'
+import * as pb from '../../../src/codec/generated/etcdserverpb.ts'
 import { encodeKeyValue, type KeyValue } from '../../../src/codec/generated/mvccpb.ts'
 import { etcdError, type ErrorName } from '../../../src/server/errors.ts'
 import { deferred } from '../../support/deferred.ts'
@@ -127,11 +127,14 @@ export class ModelCluster {
     return { id, ttl: lease?.ttl ?? 0 }
   }
 
-  #firstChange({ requestUnion }: pb.WatchRequest): object | undefined {
+  #firstChange({ requestUnion }: pb.WatchRequest): Uint8Array | undefined {
     const { key, startRevision, watchId } = requestUnion!.value as pb.WatchCreateRequest
     const modRevision = this.#changedAt.get(key) ?? 0
     if (modRevision <= startRevision) return undefined
-    return { watchId, events: [{ kv: encodeKeyValue({ key, modRevision }) }] }
+    return pb.encodeWatchResponse({
+      watchId,
+      events: [{ kv: encodeKeyValue({ key, modRevision }) }],
+    })
   }
 
   /** Answers each request once, as soon as `respond` has a response. */
