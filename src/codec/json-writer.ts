@@ -78,7 +78,7 @@ class MessageText {
       yield this.#take()
       reader.tag()
       const outer = reader.enter()
-      yield* new MessageText(field.message!, reader).pieces()
+      yield* new MessageText(field.message, reader).pieces()
       reader.leave(outer)
     }
   }

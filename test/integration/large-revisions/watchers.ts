@@ -101,7 +101,7 @@ export const overWebSocket: Watch = async (site, one, plan) => {
     maxPayload: 0,
     maxFragments: 0,
     maxBufferedChunks: 0,
-  } as object)
+  })
   onTestFinished(() => socket.terminate())
   await once(socket, 'open')
   socket.send(JSON.stringify(createRequest(plan)))
