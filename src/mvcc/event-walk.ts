@@ -9,7 +9,7 @@ import { EMPTY_KEY, type Key } from '../base/key.ts'
 import { eventSize, type EventFields } from './event-encoding.ts'
 import { countUpTo, entryAt, versionAt, type KeyIndex } from './key-index.ts'
 import { encodeDeletion } from './kv.ts'
-import { FIRST_ROUND_RECORDS, prefetchRound } from './record-reader.ts'
+import { FIRST_ROUND_RECORDS, prefetchRound, ROUND_RECORDS_MAX } from './record-reader.ts'
 import type { ChangeRun } from './revision-outline.ts'
 import type { Revision } from './revision.ts'
 import type { Store } from './store.ts'
@@ -74,11 +74,21 @@ export class EventWalk {
     return this.#store.isDiskSlow && this.#found[0]?.mayBeCold === true
   }
 
-  async prefetch(): Promise<void> {
-    const changes = this.#found.slice(0, FIRST_ROUND_RECORDS)
-    const records = changes.flatMap(({ put, previous }) => [put ?? [], previous ?? []].flat())
-    await prefetchRound(this.#store, records)
-    for (const change of changes) change.mayBeCold = false
+  /** Prefetches the records of about one slice. Nobody may `read` in the meantime. */
+  async prefetch(isLost: () => boolean): Promise<void> {
+    let bytes = 0
+    for (let at = 0; at < SLICE_KEYS && bytes < this.#sliceBytes && !isLost();) {
+      const max = at === 0 ? FIRST_ROUND_RECORDS : ROUND_RECORDS_MAX
+      if (this.#found.length <= at + max && this.#position) this.#search(this.#position)
+      const records: Revision[] = []
+      for (; at < this.#found.length && records.length < max; at++) {
+        const change = this.#found[at]!
+        records.push(...[change.put, change.previous].filter((one) => one !== undefined))
+        change.mayBeCold = false
+      }
+      if (records.length === 0) return
+      bytes += await prefetchRound(this.#store, records)
+    }
   }
 
   /**

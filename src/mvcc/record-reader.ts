@@ -78,6 +78,7 @@ export class RecordReader {
 
 /** The records that one round takes while nothing is known of their sizes. */
 export const FIRST_ROUND_RECORDS = ROUND_JOBS * FIRST_JOB_RECORDS
+export const ROUND_RECORDS_MAX = ROUND_JOBS * JOB_RECORDS_MAX
 
 /** Divides the records among a few jobs, and resolves with their total size. */
 export async function prefetchRound(

@@ -12,7 +12,6 @@ import { encodeEvents } from './event-encoding.ts'
 import { EventWalk, WALK_START, type EventQuery, type WalkPosition } from './event-walk.ts'
 import { SharedEvents, type SharedEventTable } from './shared-events.ts'
 import type { Pin, Store } from './store.ts'
-import type { WatchLimits } from './watch-limits.ts'
 
 /** A compaction waits for this many calls of `age`, so that a stuck client cannot block it. */
 const PATIENCE_CALLS = 6
@@ -37,6 +36,12 @@ interface Measurement {
 /** The caller must ask again: in a later turn, or once `disk` has resolved. */
 export interface Unfinished {
   readonly disk: Promise<void> | undefined
+}
+
+export interface SliceLimits {
+  readonly sliceBytes: number
+  /** Returns the memory for the newest slices. A response that fits is read only once. */
+  readonly keptBytes: () => number
 }
 
 export class StoredEvents {
@@ -64,7 +69,7 @@ export class StoredEvents {
 export class StoredEventTable {
   readonly #store: Store
   readonly #shared: SharedEventTable
-  readonly #limits: WatchLimits
+  readonly #limits: SliceLimits
   readonly #entries = new Map<string, StoredEvents>()
   /** The newest slices, oldest first. */
   readonly #slices = new Map<string, EventSlice>()
@@ -73,7 +78,7 @@ export class StoredEventTable {
   readonly #prefetches = new Map<EventWalk, Promise<void>>()
   #isPaused = false
 
-  constructor(store: Store, shared: SharedEventTable, limits: WatchLimits) {
+  constructor(store: Store, shared: SharedEventTable, limits: SliceLimits) {
     this.#store = store
     this.#shared = shared
     this.#limits = limits
@@ -112,7 +117,7 @@ export class StoredEventTable {
     const walk =
       entry.walks.get(name) ??
       new EventWalk(this.#store, entry.query, this.#limits.sliceBytes, position)
-    const read = walk.read()
+    const read = this.#prefetches.has(walk) ? undefined : walk.read()
     if (read === undefined) {
       entry.walks.set(name, walk)
       return this.#unfinished(entry, walk)
@@ -154,7 +159,7 @@ export class StoredEventTable {
   #unfinished(entry: StoredEvents, walk: EventWalk): Unfinished {
     if (walk.isCold && !this.#prefetches.has(walk)) {
       const prefetch = async (): Promise<void> => {
-        if (!entry.isLost) await walk.prefetch()
+        await walk.prefetch(() => entry.isLost)
         this.#prefetches.delete(walk)
       }
       this.#prefetches.set(walk, this.#disk.run(prefetch))
@@ -163,7 +168,7 @@ export class StoredEventTable {
   }
 
   #keep(name: string, slice: EventSlice): EventSlice {
-    this.#trim(this.#limits.recentBytes - slice.shared.bytes)
+    this.#trim(this.#limits.keptBytes() - slice.shared.bytes)
     this.#slices.set(name, slice)
     this.#sliceBytes += slice.shared.bytes
     this.#shared.retain(slice.shared)

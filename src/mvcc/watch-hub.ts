@@ -81,7 +81,10 @@ export class WatchHub {
     this.#starving = new Set()
     this.#streams = new Set()
     this.#awaiting = new Set()
-    this.stored = new StoredEventTable(store, this.#shared, limits)
+    this.stored = new StoredEventTable(store, this.#shared, {
+      sliceBytes: limits.sliceBytes,
+      keptBytes: () => Math.max(limits.recentBytes, this.#queuedBytesMax / 2),
+    })
     this.#host = this.#makeHost()
     this.#delivery = new WatchDelivery(store, limits.listedBytes)
     this.#refill = new QueueRefill(store, this.#delivery, (revision) =>

@@ -135,6 +135,16 @@ describe('the main thread does not wait for the disk', () => {
     expect(valuesOf(decodeDeleteRangeResponse(parts!.whole()).prevKvs)).toEqual(VALUES)
   })
 
+  test('for the watchers of a large deletion, which prefetch each previous value once', async () => {
+    const watchers = [false, true].map(
+      (fragment) => new WatchClient({ test: server }, { prevKv: true, fragment }),
+    )
+    await server.call('KV.DeleteRange', deleteRequest(ALL))
+    await turnsUntil(() => watchers.every(({ events }) => events.length === KEYS))
+    expect(watchers.map(({ previousValues }) => previousValues)).toEqual([VALUES, VALUES])
+    expect(disk.prefetchedCount).toBe(KEYS)
+  })
+
   test('for the previous values of a watch that catches up', async () => {
     await Promise.all(VALUES.map((_, i) => put(keyOf(i), 'new')))
     await chill()
