@@ -25,14 +25,6 @@ export const CASES: readonly Case[] = [128, 256, 512].flatMap((mib) =>
   ),
 )
 
-/** The cases that CI runs. */
-export function isSampled({ mib, way, shape }: Case): boolean {
-  if (mib > 128) return false
-  return shape === 'large values'
-    ? way === 'a transaction'
-    : shape === 'short keys' && way === 'an expiry'
-}
-
 export function titleOf({ mib, way, shape }: Case): string {
   return `${way} of ${shape} in ${mib} MiB hurts no member, and reaches every reader`
 }

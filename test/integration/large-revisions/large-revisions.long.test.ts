@@ -1,4 +1,4 @@
-import { CASES, isSampled } from './cases.ts'
+import { CASES } from './cases.ts'
 import { testCases } from './scenario.ts'
 
-testCases(CASES.filter((one) => !isSampled(one)))
+testCases(CASES, { ttlSeconds: 5, electionMs: 1000 })

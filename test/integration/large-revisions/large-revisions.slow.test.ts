@@ -1,4 +1,6 @@
-import { CASES, isSampled } from './cases.ts'
 import { testCases } from './scenario.ts'
 
-testCases(CASES.filter(isSampled))
+testCases([{ mib: 128, way: 'a revocation', shape: 'large values' }], {
+  ttlSeconds: 60,
+  electionMs: 5000,
+})

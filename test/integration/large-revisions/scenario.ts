@@ -14,22 +14,29 @@ import { overEtcdctl, overGrpc, overJson, overWebSocket, type WatchPlan } from '
 
 /** The keys take this share of their limit, unless their values first outgrow the container. */
 const KEY_SHARE = 0.85
-const TTL_SECONDS = 10
 const WRITERS = 4
 
-export function testCases(cases: readonly Case[]): void {
+/** CI's machine is busy, so its members and leases get more time. */
+export interface Pace {
+  readonly ttlSeconds: number
+  readonly electionMs: number
+}
+
+export function testCases(cases: readonly Case[], pace: Pace): void {
   const needs = [findCgroups(), findEtcdctl()]
   for (const one of cases) {
     const options = { skip: isMissing(...needs), timeout: 3 * WAIT_MS }
-    test(suiteName(titleOf(one), ...needs), options, (context) => run(one, context))
+    test(suiteName(titleOf(one), ...needs), options, (context) => run(one, pace, context))
   }
 }
 
-async function run(one: Case, context: TestContext): Promise<void> {
-  const site = await Site.start(one.mib, context)
+async function run(one: Case, pace: Pace, context: TestContext): Promise<void> {
+  const site = await Site.start(one.mib, pace.electionMs, context)
   const member = site.source.member(0)
-  const bystander = await keptLease(site)
-  const lease = ['a revocation', 'an expiry'].includes(one.way) ? await keptLease(site) : undefined
+  const bystander = await keptLease(site, pace)
+  const lease = ['a revocation', 'an expiry'].includes(one.way)
+    ? await keptLease(site, pace)
+    : undefined
   const keys = await fill(site, one, lease?.id)
   const { revision } = await member.status()
   const checks = []
@@ -58,8 +65,8 @@ async function run(one: Case, context: TestContext): Promise<void> {
 }
 
 /** Go's client renews it, so a busy test process cannot lose it. */
-async function keptLease(site: Site): Promise<{ id: string; keeper: Child }> {
-  const { ID: id } = await site.source.member(0).ok('Lease.LeaseGrant', { TTL: TTL_SECONDS })
+async function keptLease(site: Site, { ttlSeconds }: Pace): Promise<{ id: string; keeper: Child }> {
+  const { ID: id } = await site.source.member(0).ok('Lease.LeaseGrant', { TTL: ttlSeconds })
   const flags = [`--endpoints=${site.sourceUrls}`, ...site.tlsFlags()]
   const args = ['lease', 'keep-alive', BigInt(id).toString(16), ...flags]
   return { id, keeper: site.bed.track(new Child(programOf(findEtcdctl()).path, args)) }

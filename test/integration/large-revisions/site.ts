@@ -59,11 +59,11 @@ export class Site {
     })
   }
 
-  static async start(mib: number, test: TestContext): Promise<Site> {
+  static async start(mib: number, electionMs: number, test: TestContext): Promise<Site> {
     const site = new Site(mib, test)
     site.dnsPort = await freePort()
     const dns = `--listen-dns-urls=dns://127.0.0.1:${site.dnsPort}`
-    const args = ['--backup-to', site.backups]
+    const args = ['--backup-to', site.backups, `--election-timeout=${electionMs}`]
     site.source = await site.startCluster('source', { certificates: site.tls, args }, [dns])
     return site
   }
