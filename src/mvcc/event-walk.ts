@@ -9,7 +9,7 @@ import { EMPTY_KEY, type Key } from '../base/key.ts'
 import { eventSize, type EventFields } from './event-encoding.ts'
 import { countUpTo, entryAt, versionAt, type KeyIndex } from './key-index.ts'
 import { encodeDeletion } from './kv.ts'
-import { FIRST_ROUND_RECORDS, prefetchRound, ROUND_RECORDS_MAX } from './record-reader.ts'
+import { prefetchRound, ROUND_RECORDS_MAX } from './record-reader.ts'
 import type { ChangeRun } from './revision-outline.ts'
 import type { Revision } from './revision.ts'
 import type { Store } from './store.ts'
@@ -78,7 +78,9 @@ export class EventWalk {
   async prefetch(isLost: () => boolean): Promise<void> {
     let bytes = 0
     for (let at = 0; at < SLICE_KEYS && bytes < this.#sliceBytes && !isLost();) {
-      const max = at === 0 ? FIRST_ROUND_RECORDS : ROUND_RECORDS_MAX
+      // The records so far tell how many more will fill the slice.
+      const fitting = at === 0 ? 1 : Math.ceil((at * (this.#sliceBytes - bytes)) / bytes)
+      const max = Math.min(fitting, ROUND_RECORDS_MAX)
       if (this.#found.length <= at + max && this.#position) this.#search(this.#position)
       const records: Revision[] = []
       for (; at < this.#found.length && records.length < max; at++) {

@@ -16,7 +16,7 @@ import type { Store } from './store.ts'
 
 /** A round runs this many jobs at once. Each reads its records one by one, on one thread. */
 const ROUND_JOBS = 4
-/** A job copies its records, and their sizes are unknown until then. */
+/** A job should be short, and the sizes of its records are unknown until it has read them. */
 const FIRST_JOB_RECORDS = 4
 const JOB_RECORDS_MAX = 16
 const JOB_BYTES = 128 * 1024

@@ -208,11 +208,11 @@ export class StateDatabase {
 
   /** Reads the stored keys on the thread pool, and resolves with the size of their values. */
   async prefetch(keys: Buffer[]): Promise<number> {
-    const reading = this.records.getMany(keys).catch(() => [])
+    const reading = readOneByOne(this.records, keys).catch(() => 0)
     this.#prefetches.add(reading)
-    const values: readonly (Uint8Array | undefined)[] = await reading
+    const bytes = await reading
     this.#prefetches.delete(reading)
-    return values.reduce((sum, value) => sum + (value?.length ?? 0), 0)
+    return bytes
   }
 
   /** Starts a batch of record writes. The previous one must have been written. */
@@ -398,4 +398,14 @@ function readCopy(db: LevelDatabase, key: Buffer): FoundCopy {
     if (!isDamage(error)) throw error
     return 'damaged'
   }
+}
+
+/** Returns the size of the values. One batch would hold them all at once, whatever their sizes. */
+async function readOneByOne(records: LevelDatabase, keys: readonly Buffer[]): Promise<number> {
+  let bytes = 0
+  for (const key of keys) {
+    const [value]: readonly (Uint8Array | undefined)[] = await records.getMany([key])
+    bytes += value?.length ?? 0
+  }
+  return bytes
 }

@@ -163,6 +163,17 @@ test('a watcher whose queue keeps filling prefetches each previous value once', 
   expect([disk.prefetchedCount, disk.blockingCount]).toEqual([count, 0])
 })
 
+test('a watcher of a large deletion prefetches no value that its next slice does not need', async () => {
+  const count = 12
+  for (let i = 0; i < count; i++) await put(keyOf(i), 'v'.repeat(500_000))
+  await chill()
+  const watcher = new WatchClient({ test: server }, { prevKv: true, fragment: true })
+  await server.call('KV.DeleteRange', deleteRequest({ ...ALL, rangeEnd: k(keyOf(200)) }))
+  watcher.reads = false
+  await turnsUntil(() => watcher.events.length > 0)
+  expect([watcher.events.length, disk.prefetchedCount]).toEqual([1, 1])
+})
+
 test('a disk that answers at once is read in place', async () => {
   disk.isSlow = false
   holdDisk()
