@@ -31,9 +31,13 @@ export function sharedLine(
   })
 }
 
-/** A part of a line, and the size of its later parts. */
+/** A part of a line, and the size of its later parts. Streams share the bytes of `list`. */
 export interface LinePart {
-  readonly bytes: Buffer
+  readonly start: Buffer
+  readonly list: Buffer
+  /** Only the last part has one. */
+  readonly end: Buffer | undefined
+  /** The size of the line after `list`. */
   readonly leftBytes: number
 }
 
@@ -57,9 +61,13 @@ export class SlicedLines {
     const text = this.#textOf(body)
     const list = text.subarray(head ? 1 : text.indexOf('[') + 1, -LIST_END.length)
     const start = head ? `{"result":${this.#toJson(head).slice(0, -1)},` : ','
-    const end = `${LIST_END}}${lineEnd}`
-    const bytes = Buffer.concat([Buffer.from(start), list, Buffer.from(leftBytes > 0 ? '' : end)])
-    return { bytes, leftBytes: leftBytes > 0 ? leftBytes + end.length : 0 }
+    const end = Buffer.from(`${LIST_END}}${lineEnd}`)
+    return {
+      start: Buffer.from(start),
+      list,
+      end: leftBytes > 0 ? undefined : end,
+      leftBytes: leftBytes + end.length,
+    }
   }
 
   /** A body alone is an object with one list: `{"events":[…]}`. */

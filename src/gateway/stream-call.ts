@@ -38,6 +38,8 @@ import type { ConnectionAccount } from '../memory/connection-account.ts'
 
 /** Reading the body pauses once this many request bytes are waiting for the service. */
 const WAITING_BYTES_MAX = 64 * 1024
+/** The most that a stream pays for a text that others may share. */
+const SHARED_CHARGE_BYTES = 256 * 1024
 const HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' }
 const WATCH = '/etcdserverpb.Watch/Watch'
 const SLICED_LINES = new Map<JsonMessage, SlicedLines>()
@@ -253,13 +255,13 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
   }
 
   #writeSlice(slice: MessageSlice): boolean {
-    const { bytes, leftBytes } = slicedLinesOf(this.#route).partOf(
-      slice,
-      this.#isWebSocket ? '' : '\n',
-    )
-    this.#isInLine = leftBytes > 0
-    this.#charge(bytes.length)
-    return this.#response.write(bytes, leftBytes)
+    const lines = slicedLinesOf(this.#route)
+    const { start, list, end, leftBytes } = lines.partOf(slice, this.#isWebSocket ? '' : '\n')
+    this.#isInLine = end === undefined
+    this.#charge(Math.min(list.length, SHARED_CHARGE_BYTES))
+    this.#response.write(start, list.length + leftBytes)
+    const hasRoom = this.#response.write(list, leftBytes)
+    return end === undefined ? hasRoom : this.#response.write(end)
   }
 
   #charge(bytes: number): void {

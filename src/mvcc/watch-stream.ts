@@ -24,8 +24,8 @@ import { Watcher, type WatchOptions } from './watcher.ts'
 
 /** The memory that an output uses in addition to its events. */
 const OUTPUT_OVERHEAD_BYTES = 96
-/** The memory of an output whose events are in the store. */
-const STORED_OUTPUT_BYTES = 512
+/** The memory of an output whose events are in the store, with its pin. */
+const STORED_OUTPUT_BYTES = 1024
 /** The memory of a watch, without its keys. */
 const WATCH_BYTES = 410
 /** Streams share the bytes of a larger revision. A smaller one is cheaper to copy. */
@@ -291,7 +291,7 @@ export class WatchStream {
 
   /** Like `offer`, for events that stay in the store until they are sent. */
   offerStored(watcher: Watcher, query: EventQuery): boolean {
-    if (!this.#accepts(watcher, STORED_OUTPUT_BYTES)) return false
+    if (!this.#accepts(watcher, OUTPUT_OVERHEAD_BYTES)) return false
     watcher.hasRecentEvents = true
     watcher.tail = undefined
     const { id: watchId, options } = watcher
@@ -407,8 +407,9 @@ export class WatchStream {
     this.#onQueued(sign * (ownBytes + OUTPUT_OVERHEAD_BYTES), sign * events.length)
   }
 
+  /** It takes little of the queue, because a watcher that finds no room there has no pin. */
   #countStored(sign: 1 | -1): void {
-    this.#queuedBytes += sign * STORED_OUTPUT_BYTES
+    this.#queuedBytes += sign * OUTPUT_OVERHEAD_BYTES
     this.#onQueued(sign * STORED_OUTPUT_BYTES, 0)
   }
 
