@@ -23,7 +23,8 @@ export class ResponseRoom {
 
   /** Throws a StatusError if a response of this size can never fit. */
   check(bytes: number): void {
-    if (bytes > this.#longestBytes) throw this.#refusal(`over ${sizeText(this.#longestBytes)}`)
+    if (bytes <= this.#longestBytes) return
+    throw this.#refusal(`exceed the limit of ${sizeText(this.#longestBytes)}`, 'write in parts')
   }
 
   /**
@@ -39,7 +40,8 @@ export class ResponseRoom {
     if (wantedBytes === reservedBytes) return take()
     if (await this.#awaitRoom(wantedBytes - reservedBytes, take)) return
     checkNotCancelled(this.#caller)
-    throw this.#refusal(sizeText(bytes))
+    const problem = `take ${sizeText(bytes)}, and the member has no room for them now`
+    throw this.#refusal(problem, 'try again, or write in parts')
   }
 
   release(): void {
@@ -69,10 +71,10 @@ export class ResponseRoom {
     this.#charged = { expected, work }
   }
 
-  #refusal(size: string): StatusError {
+  #refusal(problem: string, advice: string): StatusError {
     const text = this.isApplied
-      ? `the write has taken effect, but its response (${size}) does not fit into the member's memory`
-      : `nothing was written, because the values that the request reads (${size}) would not fit into the member's memory: write in parts, or without prev_kv`
+      ? `the write has taken effect, but the values in its response ${problem}`
+      : `nothing was written, because the values that the request returns or copies ${problem}: ${advice}`
     return new StatusError(STATUS.RESOURCE_EXHAUSTED, `etcdserver: ${text}`)
   }
 }

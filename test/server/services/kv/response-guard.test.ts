@@ -25,7 +25,6 @@ const MIB = 1024 * 1024
 const VALUE = 'x'.repeat(MIB / 2)
 const KEYS = Array.from({ length: 12 }, (_, i) => `a/${10 + i}`)
 const FOLDER = { key: k('a/'), rangeEnd: k('a0') }
-const REFUSED = /nothing was written, because .* would not fit/
 
 type Operation = TxnRequest['success'][number]
 
@@ -72,7 +71,9 @@ describe.each(Object.entries(WRITES))('%s', (_, operations) => {
   test('gets a refusal before it takes effect if it is too large', async () => {
     const { cluster, store, txn, charged } = await start({ longestBytes: 5 * MIB })
     const revision = store.currentRevision
-    expect(await cluster.refusal(txn(operations))).toMatch(REFUSED)
+    expect(await cluster.refusal(txn(operations))).toMatch(
+      /nothing was written.* the limit of 5.2 MB/,
+    )
     expect([store.currentRevision, charged()]).toEqual([revision, [0, 0]])
   })
 
@@ -93,7 +94,7 @@ test('only the branch that a transaction takes counts', async () => {
 test('a deletion waits for memory, and is refused if none comes', async () => {
   const { cluster, process, store, call } = await start({ freeBytes: 4 * MIB })
   const remove = () => call('KV.DeleteRange', deleteRequest({ ...FOLDER, prevKv: true }))
-  expect(await cluster.refusal(remove())).toMatch(REFUSED)
+  expect(await cluster.refusal(remove())).toMatch(/nothing was written.* try again/)
   const waiting = remove()
   await cluster.advance(1000)
   expect(store.keyCount).toBe(KEYS.length)
