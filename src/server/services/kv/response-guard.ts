@@ -20,7 +20,7 @@ import { allHold } from '../../reads/read-txn.ts'
 import type { SlicedReads, Yield } from '../../reads/sliced-reads.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import type { CheckedWrite } from './key-writes.ts'
-import { ResponseRoom } from './response-room.ts'
+import { ResponseReservation } from './response-reservation.ts'
 
 /** A write that returns at most this many records is not measured. */
 const FEW_RECORDS = 2
@@ -41,7 +41,7 @@ export class ResponseGuard {
   readonly #kvReads: KvReads
   readonly #longestBytes: number
   /** The rooms of the admitted writes, by their requests. */
-  readonly #rooms = new Map<object, ResponseRoom>()
+  readonly #rooms = new Map<object, ResponseReservation>()
 
   constructor(ports: ResponseGuardPorts, kvReads: KvReads, longestBytes: number) {
     this.#ports = ports
@@ -62,8 +62,8 @@ export class ResponseGuard {
   }
 
   /** Returns the room for the response to a write that has been applied. The caller releases it. */
-  roomOf(request: object, caller: Caller): ResponseRoom {
-    const room = this.#rooms.get(request) ?? new ResponseRoom(caller, this.#longestBytes)
+  roomOf(request: object, caller: Caller): ResponseReservation {
+    const room = this.#rooms.get(request) ?? new ResponseReservation(caller, this.#longestBytes)
     room.isApplied = true
     return room
   }
@@ -74,7 +74,7 @@ export class ResponseGuard {
     write: () => Soon<Response>,
   ): Promise<Response> {
     const { store, reads } = this.#ports
-    const room = new ResponseRoom(caller, this.#longestBytes)
+    const room = new ResponseReservation(caller, this.#longestBytes)
     this.#rooms.set(request.value, room)
     try {
       if (!reads.isOpen) await reads.admission()
@@ -115,11 +115,11 @@ export class ResponseGuard {
 class Measurement {
   readonly #store: Store
   readonly #revision: number
-  readonly #room: ResponseRoom
+  readonly #room: ResponseReservation
   readonly #yield: Yield
   #bytes = 0
 
-  constructor(store: Store, room: ResponseRoom, yieldTurn: Yield) {
+  constructor(store: Store, room: ResponseReservation, yieldTurn: Yield) {
     this.#store = store
     this.#revision = store.currentRevision
     this.#room = room

@@ -9,7 +9,7 @@ const SMALL_BYTES = 2 * 1024 * 1024
 /** A response waits this long for others to drain, and for a garbage collection. */
 const WAIT_MS = 3000
 
-export class ResponseRoom {
+export class ResponseReservation {
   /** Whether the write has taken effect. */
   isApplied = false
   readonly #caller: Caller
