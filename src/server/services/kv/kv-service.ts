@@ -196,16 +196,16 @@ export class KvService {
     const { reads, store } = this.#parts
     // Replacing the state loses these values. The write did happen, so report an unknown outcome.
     if (!reads.isOpen) throw etcdError('timeout')
-    const room = this.#responses.roomOf(request, caller)
+    const reservation = this.#responses.reservationOf(request, caller)
     const newSlice = (): IsOver => this.#reads.newSlice()
-    const reserve = (bytes: number): Promise<void> => room.reserve(bytes, bytes)
+    const reserve = (bytes: number): Promise<void> => reservation.reserve(bytes, bytes)
     try {
       const { parts } = await this.#reads.readPinned(store.compactedRevision, caller, (yieldTurn) =>
         encodeDeferred(response, deferred, { yieldTurn, newSlice, reserve }),
       )
       return { ...response, parts }
     } finally {
-      room.release()
+      reservation.release()
     }
   }
 

@@ -40,8 +40,8 @@ export class ResponseGuard {
   readonly #ports: ResponseGuardPorts
   readonly #kvReads: KvReads
   readonly #longestBytes: number
-  /** The rooms of the admitted writes, by their requests. */
-  readonly #rooms = new Map<object, ResponseReservation>()
+  /** The reservations of the admitted writes, by their requests. */
+  readonly #reservations = new Map<object, ResponseReservation>()
 
   constructor(ports: ResponseGuardPorts, kvReads: KvReads, longestBytes: number) {
     this.#ports = ports
@@ -61,11 +61,12 @@ export class ResponseGuard {
     return this.#measureFirst(request, caller, write)
   }
 
-  /** Returns the room for the response to a write that has been applied. The caller releases it. */
-  roomOf(request: object, caller: Caller): ResponseReservation {
-    const room = this.#rooms.get(request) ?? new ResponseReservation(caller, this.#longestBytes)
-    room.isApplied = true
-    return room
+  /** Returns the reservation of a write that has been applied. The caller releases it. */
+  reservationOf(request: object, caller: Caller): ResponseReservation {
+    const reservation =
+      this.#reservations.get(request) ?? new ResponseReservation(caller, this.#longestBytes)
+    reservation.isApplied = true
+    return reservation
   }
 
   async #measureFirst<Response>(
@@ -74,18 +75,18 @@ export class ResponseGuard {
     write: () => Soon<Response>,
   ): Promise<Response> {
     const { store, reads } = this.#ports
-    const room = new ResponseReservation(caller, this.#longestBytes)
-    this.#rooms.set(request.value, room)
+    const reservation = new ResponseReservation(caller, this.#longestBytes)
+    this.#reservations.set(request.value, reservation)
     try {
       if (!reads.isOpen) await reads.admission()
       const bytes = await this.#kvReads.readPinned(store.compactedRevision, caller, (yieldTurn) =>
-        new Measurement(store, room, yieldTurn).run(operationOf(request)),
+        new Measurement(store, reservation, yieldTurn).run(operationOf(request)),
       )
-      await room.reserve(bytes, 0)
+      await reservation.reserve(bytes, 0)
       return await promiseOf(write())
     } finally {
-      this.#rooms.delete(request.value)
-      room.release()
+      this.#reservations.delete(request.value)
+      reservation.release()
     }
   }
 
@@ -115,14 +116,14 @@ export class ResponseGuard {
 class Measurement {
   readonly #store: Store
   readonly #revision: number
-  readonly #room: ResponseReservation
+  readonly #reservation: ResponseReservation
   readonly #yield: Yield
   #bytes = 0
 
-  constructor(store: Store, room: ResponseReservation, yieldTurn: Yield) {
+  constructor(store: Store, reservation: ResponseReservation, yieldTurn: Yield) {
     this.#store = store
     this.#revision = store.currentRevision
-    this.#room = room
+    this.#reservation = reservation
     this.#yield = yieldTurn
   }
 
@@ -149,12 +150,12 @@ class Measurement {
     )
     while (!execution.step(SLICE_KEYS)) {
       execution.takeRecords()
-      this.#room.check(this.#bytes + execution.heldBytes)
-      await this.#room.reserve(execution.sortedBytes, execution.sortedBytes)
+      this.#reservation.check(this.#bytes + execution.heldBytes)
+      await this.#reservation.reserve(execution.sortedBytes, execution.sortedBytes)
       await this.#yield(execution.records)
     }
     this.#bytes += execution.heldBytes
-    this.#room.check(this.#bytes)
+    this.#reservation.check(this.#bytes)
     if (this.#bytes > UNSLICED_BYTES) await this.#yield()
   }
 }
