@@ -96,7 +96,9 @@ describe('a stream', () => {
       const piece = await next(parts)
       if (piece['watch_id'] === '7') pieces.push(piece)
     }
-    expect(pieces.map(({ events }) => events.length)).toEqual([2, 1])
+    // A fragment ends with the event that reaches 128 KiB. etcd would fit two events into the
+    // first.
+    expect(pieces.map(({ events }) => events.length)).toEqual([1, 1, 1])
     for (const stream of [whole, parts]) stream.cancel()
   })
 
