@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { CACHE } from './programs/search-path.mjs'
 import { checkNode, ensurePackages, fail, ROOT } from './setup.mjs'
 
-const USUAL = ['release-data', 'recovery-data', 'member-data', 'surface', 'transcript']
+const USUAL = ['release-data', 'recovery-data', 'member-data']
 const ON_REQUEST = ['compacted-data', 'poisoned-data']
 
 checkNode()

@@ -1,6 +1,6 @@
 /**
- * The standard output and exit codes of commands in a pipe, over generated keys, services and
- * clients.
+ * The exit codes of commands in a pipe, and the output that the manual promises, over generated
+ * keys, services and clients.
  */
 
 import { once } from 'node:events'
@@ -150,13 +150,22 @@ export const COMMANDS: Surface<Input> = {
           .slice(0, /^(service|lease|user|role|quota|schema)$/.test(args[0]!) ? 2 : 1)
           .join(' '),
         question: `quorate ${args.map((one) => JSON.stringify(one)).join(' ')}`,
-        value: { exit: outcome.exit, stdout: index === 0 ? asOneResponse(lines) : lines },
+        value: {
+          exit: outcome.exit,
+          ...(isPromised(args) && { stdout: index === 0 ? asOneResponse(lines) : lines }),
+        },
         isRefusal: isRefusal(outcome),
         changesState: index > READS.length,
       })
     }
     return answers
   },
+}
+
+/** The other commands print text for people, which may change, unless they are asked for JSON. */
+function isPromised(args: readonly string[]): boolean {
+  const ofEtcdctl = /^(put|get|del|watch|lease|user|role|alarm|member|auth|endpoint|compaction)$/
+  return ofEtcdctl.test(args[0]!) || ['ls', 'service'].includes(args[0]!) || args.includes('-wjson')
 }
 
 async function fill(member: Member, { keys, instances, clients }: Omit<Input, 'commands'>) {

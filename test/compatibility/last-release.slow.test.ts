@@ -1,7 +1,7 @@
 /**
- * The last release checks this build. If a test here fails, mend the product. Add an exception only
- * for a result that was wrong. QUORATE_TEST_OLD and QUORATE_TEST_NEW name other releases to
- * compare.
+ * The last release checks this build's documented behavior. If a test here fails, mend the product.
+ * Add an exception only for a change that users gain from, and that has an upgrade note.
+ * QUORATE_TEST_OLD and QUORATE_TEST_NEW name other releases to compare.
  */
 
 import { join } from 'node:path'
@@ -21,9 +21,18 @@ import { DNS } from './dns.ts'
 import { EXCEPTIONS, EXCEPTIONS_SINCE } from './exceptions.ts'
 import { FLAGS } from './flags.ts'
 import { JOBS } from './jobs.ts'
+import { LARGEST_SIZES } from './largest-sizes.ts'
 import { SETTINGS_FILES } from './settings-files.ts'
 
-const SURFACES: readonly Surface[] = [JOBS, COMMANDS, SETTINGS_FILES, FLAGS, DNS, CALLS]
+const SURFACES: readonly Surface[] = [
+  JOBS,
+  COMMANDS,
+  SETTINGS_FILES,
+  LARGEST_SIZES,
+  FLAGS,
+  DNS,
+  CALLS,
+]
 const OLD = (process.env['QUORATE_TEST_OLD'] ?? LAST_RELEASE) as ReleaseName
 const NEW = process.env['QUORATE_TEST_NEW'] as ReleaseName | undefined
 const RELEASE = findRelease(OLD)

@@ -7,7 +7,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import fc from 'fast-check'
 import type { Answer, Surface } from './comparison.ts'
-import { isRefusal, linesOf, Member } from './member.ts'
+import { isRefusal, Member } from './member.ts'
 
 type Setting = readonly [path: readonly string[], value: string, style: number]
 
@@ -155,25 +155,19 @@ async function through(member: Member, name: string, one: File): Promise<Answer>
     name,
     ...(one.when && /^a\.(yaml|prop)/.test(name) ? ['--profile=prod'] : []),
   ]
-  const run = async (...args: string[]) => {
-    const { exit, stdout } = await member.run(args)
-    // The builds' revisions part when only one of them accepts a file.
-    return { exit, stdout: stdout.replaceAll(/(?<=rev(?:ision)?s? )\d+(?: to \d+)?/g, 'N') }
-  }
   await member.put(`${folder}host`, 'earlier')
-  const diff = await run('diff', ...source, '--full')
-  const apply = await run('apply', ...source, '--yes')
+  const diff = await member.run(['diff', ...source])
+  const apply = await member.run(['apply', ...source, '--yes'])
   const range = { key: btoa(folder), range_end: btoa(`/${name}0`) }
   const { kvs } = (await member.call('kv/range', range)) as {
     kvs: { key: string; value?: string }[]
   }
-  const exported = await run('export', folder, `--format=${one.exportedAs}`)
+  const exported = await member.run(['export', folder, `--format=${one.exportedAs}`])
   return {
     kind: name,
     question: `${source.join(' ')} in ${one.savedAs}: ${JSON.stringify(contents)}`,
     value: {
-      diff: { ...diff, stdout: linesOf(diff.stdout) },
-      apply: { ...apply, stdout: linesOf(apply.stdout) },
+      exits: { diff: diff.exit, apply: apply.exit },
       stored: kvs.map(({ key, value = '' }) => [atob(key), atob(value)]),
       ...(!isRefusal(exported) && { exported }),
     },

@@ -15,7 +15,6 @@ export const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 interface Manifest {
   readonly version: string
   readonly bin: { readonly quorate: string }
-  readonly scripts: Readonly<Record<string, string>>
   readonly dependencies: Readonly<Record<string, string>>
   readonly devDependencies: Readonly<Record<string, string>>
   readonly devDependenciesInBundle: readonly string[]
@@ -26,13 +25,11 @@ export class Installation {
   readonly folder = join(this.project, 'node_modules', 'quorate')
   readonly manifest: Manifest
   readonly program: string
-  readonly #checkout: string
 
-  /** `checkout` must be built. */
-  constructor(checkout = ROOT) {
-    this.#checkout = checkout
+  /** The checkout must be built. */
+  constructor() {
     const args = ['pack', '--ignore-scripts', '--silent', '--pack-destination', this.project]
-    const name = execFileSync('npm', args, { cwd: checkout, encoding: 'utf8' }).trim()
+    const name = execFileSync('npm', args, { cwd: ROOT, encoding: 'utf8' }).trim()
     const archive = join(this.project, name)
     mkdirSync(this.folder, { recursive: true })
     execFileSync('tar', ['-xzf', archive, '--strip-components=1', '-C', this.folder])
@@ -44,7 +41,7 @@ export class Installation {
   link(name: string): void {
     const path = join(this.project, 'node_modules', name)
     mkdirSync(dirname(path), { recursive: true })
-    symlinkSync(join(this.#checkout, 'node_modules', name), path)
+    symlinkSync(join(ROOT, 'node_modules', name), path)
   }
 
   /** Runs Node in the project and returns its output. Throws unless it exits with 0. */

@@ -1,19 +1,18 @@
-/** The installed package: its files, its entry points, and everything earlier releases offered. */
+/** The installed package: its files, its entry points, and the last release's examples. */
 
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildSync } from 'esbuild'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { readPage } from '../docs/pages.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
+import { isMissing, suiteName } from '../support/programs/programs.ts'
+import { findRelease, releasedPage } from '../support/programs/releases.ts'
 import { Installation, ROOT } from './installation.ts'
-import { VERSIONS } from '../fixtures/data.ts'
-import { surfaceOfReleases } from '../fixtures/surfaces.ts'
-import { surfaceOf, type Surface } from './surface.ts'
 
-const FIXTURES = join(ROOT, 'test/fixtures')
+const RELEASE = findRelease()
 
 let installed: Installation
 beforeAll(() => {
@@ -27,6 +26,15 @@ function typeCheck(...args: string[]): string {
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
   const options = ['--noEmit', '--strict', '--types', 'node', '--target', 'es2023']
   return installed.node(compiler, ...options, '--skipLibCheck', ...args)
+}
+
+function blocksOf(page: string, language: string): string[] {
+  return page.match(new RegExp(`(?<=^\`\`\`${language}\n).*?(?=^\`\`\`$)`, 'gms')) ?? []
+}
+
+/** An example shows each line of its output in a comment. */
+function outputPromisedBy(code: string): string | undefined {
+  return code.match(/(?<=console\.log.* \/\/ ).*\n/g)?.join('')
 }
 
 /** Returns the package URLs in a folder's SBOM, starting with that of the package itself. */
@@ -112,24 +120,12 @@ describe('the package', () => {
     typeCheck('--module', 'node16', 'a.mts', 'b.cts')
     typeCheck('--module', 'esnext', '--moduleResolution', 'bundler', 'a.mts')
   })
-
-  test.each(['0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.10.0'])(
-    'compiles a program for the types of %s',
-    (version) => {
-      const program = join(FIXTURES, `release-${version}`, 'program.mts.txt')
-      copyFileSync(program, join(installed.project, 'program.mts'))
-      for (const flags of [[], ['--exactOptionalPropertyTypes']]) {
-        expect(typeCheck('--module', 'node16', ...flags, 'program.mts')).toBe('')
-      }
-    },
-  )
 })
 
 describe('quorate/client', () => {
-  const blocks = readPage('docs/node.md').match(/(?<=^```js\n).*?(?=^```$)/gms) ?? []
-  const ownPage = blocks.join('\n')
+  const ownPage = blocksOf(readPage('docs/node.md'), 'js').join('\n')
   const page = ownPage.replace('quorate-client', 'quorate/client')
-  const printed = page.match(/(?<=console\.log.* \/\/ ).*\n/g)?.join('')
+  const printed = outputPromisedBy(page)
   const bed = new TestBed()
   let endpoint: string
   beforeAll(async () => {
@@ -231,34 +227,32 @@ describe('quorate/client', () => {
   })
 })
 
-describe('the surface of earlier releases', () => {
-  const released = surfaceOfReleases(VERSIONS)
-  const { commands: _, ...lists } = released
-  const optionsOf = ({ commands }: Surface): string[] =>
-    Object.entries(commands).flatMap(([name, options]) => options.map((one) => `${name} ${one}`))
-  let today: Surface
+describe.skipIf(isMissing(RELEASE))(suiteName("the last release's examples", RELEASE), () => {
+  function typeCheckStrictly(name: string, code: string): void {
+    writeFileSync(join(installed.project, name), code)
+    for (const flags of [[], ['--exactOptionalPropertyTypes']])
+      expect(typeCheck('--module', 'node16', ...flags, name)).toBe('')
+  }
 
-  beforeAll(async () => {
-    today = await surfaceOf(installed, {
-      ...released,
-      paths: [...lists.paths, 'quorate/made-up'],
-      flags: [...lists.flags, '--made-up'],
-      rpcs: [...lists.rpcs, '/etcdserverpb.KV/made-up'],
-      routes: [...lists.routes, 'GET /made-up', 'POST /v3/kv/made-up'],
-    })
+  test('of the client compile, and print what their page says', async ({ onTestFinished }) => {
+    const code = blocksOf(releasedPage('docs/node.md'), 'js').join('\n')
+    const program = code.replace('quorate-client', 'quorate/client')
+    typeCheckStrictly('released-client.mts', program)
+    const bed = new TestBed()
+    onTestFinished(() => bed.cleanUp())
+    const env = { ETCDCTL_ENDPOINTS: (await bed.startQuorate()).endpoint }
+    const args = ['--input-type=module', '-e', program]
+    const child = bed.track(new Child(process.execPath, args, { env, cwd: installed.project }))
+    expect((await child.waitForExit()).code, child.output).toBe(0)
+    expect(child.stdout.toString()).toBe(outputPromisedBy(program))
   })
 
-  test.each(Object.keys(lists) as (keyof typeof lists)[])('keeps all their %s', (kind) => {
-    expect(lists[kind]).not.toEqual([])
-    expect(lists[kind].filter((one) => !today[kind].includes(one))).toEqual([])
-  })
-
-  test('keeps all their commands, with flags and variables', () => {
-    const offered = optionsOf(today)
-    expect(optionsOf(released).filter((one) => !offered.includes(one))).toEqual([])
-  })
-
-  test('does not include the made-up names that test the probes', () => {
-    expect(JSON.stringify(today)).not.toContain('made-up')
+  test('of an embedded server and cluster compile', () => {
+    const starts = blocksOf(releasedPage('docs/embedding.md'), 'ts').filter((block) =>
+      /^import \{ start/.test(block),
+    )
+    expect(starts).toHaveLength(2)
+    const program = starts.map((block) => block.replace(/^(?!import )[^]*/m, '{$&}')).join('\n')
+    typeCheckStrictly('released-server.mts', program)
   })
 })

@@ -16,11 +16,12 @@ export const RELEASES = {
   '0.8.0': { version: [0, 8, 0], commit: '790a05f67c45fa669ed71fbb9607686d0c5ca119' },
   '0.9.0': { version: [0, 9, 0], commit: '08d0478833a77b8494a30fb1c7ec41a58bd7e1e9' },
   '0.10.0': { version: [0, 10, 0], commit: 'ea665ed5fcbd5aa83a12838b291efe68fbb7774e' },
+  '0.11.0': { version: [0, 11, 0], commit: 'ad6b59227b41188adc567f80632237d32d864e5a' },
 } as const
 
 export type ReleaseName = keyof typeof RELEASES
 
-export const LAST_RELEASE: ReleaseName = '0.10.0'
+export const LAST_RELEASE: ReleaseName = '0.11.0'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const BUILD_TIMEOUT_MS = 600_000
@@ -45,6 +46,12 @@ export function builtRelease(name = LAST_RELEASE): string {
   const env = { NODE_EXTRA_CA_CERTS: process.env['QUORATE_TEST_CA_CERTS'], ...process.env }
   execFileSync('flock', [`${folder}.lock`, ...build], { env, timeout: BUILD_TIMEOUT_MS })
   return folder
+}
+
+/** Returns a file of the last release, such as `docs/node.md`. It needs no build. */
+export function releasedPage(path: string): string {
+  const name = `${RELEASES[LAST_RELEASE].commit}:${path}`
+  return execFileSync('git', ['show', name], { cwd: ROOT, encoding: 'utf8' })
 }
 
 function folderOf(commit: string): string {
