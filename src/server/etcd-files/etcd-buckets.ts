@@ -8,6 +8,7 @@
 
 import type { BackendRecord } from '../../base/ports.ts'
 import type { BucketSize } from '../../bbolt/file-size.ts'
+import { isMemoryStop } from '../../client/memory-stop.ts'
 import { encodeAlarmMember } from '../../codec/generated/etcdserverpb.ts'
 import { encodeLease, sizeOfLease } from '../../codec/generated/etcdpb.ts'
 import type { LeaseState } from '../../lease/lease-table.ts'
@@ -32,9 +33,10 @@ const BATCH_LEASES = 500
 /** Returns all buckets except `key`, unsorted. */
 export function etcdBuckets(checkpoint: Checkpoint): EtcdBucket[] {
   const { membership, leases, alarms, auth } = checkpoint
+  // A memory stop is about a running process, and etcd would never clear it after a restore.
+  const lasting = alarms.filter(({ memberId, type }) => !isMemoryStop(memberId, type))
   const buckets = {
-    alarm: alarms.map((alarm) => {
-      const { memberId, type } = alarm
+    alarm: lasting.map(({ memberId, type }) => {
       return { key: encodeAlarmMember({ memberId, alarm: type }), value: NOTHING }
     }),
     auth: authRecords(auth),

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import { memoryStopOf } from '../../../src/client/memory-stop.ts'
+import { AlarmType, decodeAlarmMember } from '../../../src/codec/generated/etcdserverpb.ts'
 import { initialCheckpoint } from '../../../src/server/apply/checkpoint.ts'
 import { etcdBuckets } from '../../../src/server/etcd-files/etcd-buckets.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../support/member.ts'
@@ -19,4 +21,14 @@ test('many leases come in batches, in the order of their keys and with the annou
   expect(keys).toEqual([...new Set(keys)].toSorted())
   const bytes = records.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
   expect(bucket.size).toEqual({ records: 1200, bytes, longestKey: 8 })
+})
+
+test('a snapshot has the alarm of a full quota, but not a memory stop', async () => {
+  const type = AlarmType.NOSPACE
+  const alarms = [MEMBER_ID, memoryStopOf(MEMBER_ID)].map((memberId) => ({ memberId, type }))
+  const buckets = etcdBuckets({ ...initialCheckpoint(CLUSTER_ID, MEMBER_ID), alarms })
+  const saved = []
+  for await (const batch of buckets.find(({ name }) => name === 'alarm')!.batches)
+    saved.push(...batch.map(({ key }) => decodeAlarmMember(key)))
+  expect(saved).toEqual([{ memberId: MEMBER_ID, alarm: type }])
 })
