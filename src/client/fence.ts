@@ -14,6 +14,22 @@ const FENCE_ID = /^fe[\da-f]{6}0000/
 /** A cluster raises this one by itself, when it finds at its start that it has been replaced. */
 export const SUPERSEDED_FENCE = 'fe0000000000ffff'
 
+/** A server lifts a fence only for a call with this metadata, which etcdctl never sends. */
+export const LIFT_FENCE_HEADER = 'quorate-lift-fence'
+export const LIFTS_FENCE = { [LIFT_FENCE_HEADER]: 'true' }
+
+/** The error for a request to disarm the fence `memberId` like an ordinary alarm. */
+export function fenceRefusal(memberId: string): string {
+  const [cause, advice] =
+    memberId === SUPERSEDED_FENCE
+      ? ['another version of its data owns its backup', 'run "quorate doctor" for your choices']
+      : ['its standby may have taken over', 'run "quorate promote --abort" on the standby']
+  return (
+    `this cluster stays fenced, because ${cause}: ${advice}; if no client can use the other ` +
+    'cluster, run "quorate alarm disarm --allow-split-brain"'
+  )
+}
+
 export function isFence(memberId: string, alarm: number): boolean {
   return alarm === AlarmType.CORRUPT && FENCE_ID.test(memberId)
 }

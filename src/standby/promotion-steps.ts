@@ -29,7 +29,7 @@ const STEPS: Readonly<Record<number, Step>> = {
       revision === undefined
         ? 'the standby has been promoted'
         : `promoted at revision ${revision} with equal hashes, ${(fencedMs / 1000).toFixed(2)} s after fencing the source`,
-      'next, point the clients to the new cluster, and stop all members of the source; do not disarm its alarm',
+      'next, point the clients to the new cluster, and stop all members of the source',
       'then run this command with --release-leases: until then, the leases of the source do not expire',
     ]
   },

@@ -6,6 +6,7 @@ import { NO_PROGRESS, type ProgressPort } from '../base/progress.ts'
 import { hasCode } from '../client/client-call.ts'
 import { withClient } from '../client/endpoints.ts'
 import type { ClientOptions, EtcdClient } from '../client/etcd-client.ts'
+import { LIFTS_FENCE } from '../client/fence.ts'
 import { grantedTtls, listLeases } from '../client/lease-queries.ts'
 import { isRefusal } from '../client/refusals.ts'
 import { currentRevision, followRevisions } from '../client/revision-feed.ts'
@@ -52,7 +53,10 @@ export function sourceOver(client: EtcdClient, options: ClientOptions, folder?: 
     keysDigest: (revision) => keysDigestOf(client, revision),
     setFence: async (memberId, isRaised) => {
       const action = isRaised ? ACTIVATE : DEACTIVATE
-      await client.maintenance.alarm({ alarm, action, memberId }, { timeoutMs })
+      await client.maintenance.alarm(
+        { alarm, action, memberId },
+        { timeoutMs, metadata: LIFTS_FENCE },
+      )
     },
     probe: (url) => probe(options, url),
   })

@@ -144,14 +144,18 @@ test('the follower fails when an empty cluster replaces the standby', async () =
   expect(await ended(follower)).toMatch(/^1 .* has lost its data/s)
 })
 
-test('a fence that is disarmed after the promotion is raised again', async () => {
+test('a fence survives "alarm disarm", and is raised again if it was lifted by force', async () => {
   const { source, from, run } = await pair()
   await from.ok('Lease.LeaseGrant', { ID: 1, TTL: 600 })
   expect(await run('promote')).toMatch(/^0/)
-  const disarmed = await ended(start('alarm', 'disarm', '--endpoints', source.clientUrl))
+  const disarm = (...flags: string[]) =>
+    ended(start('alarm', 'disarm', '--endpoints', source.clientUrl, ...flags))
+  await from.ok('Maintenance.Alarm', { action: 'ACTIVATE', alarm: 'NOSPACE', memberID: 1 })
+  expect(await disarm()).toMatch(/^1 (?=.*alarm:NOSPACE).*stays fenced.*--allow-split-brain/s)
+  expect(await isWritable(source)).toBe(false)
+  expect(await disarm('--allow-split-brain')).toMatch(/^0 .*alarm:CORRUPT/s)
   expect(await run('promote')).toMatch(/^1 .* both clusters have accepted writes/)
   expect(await isWritable(source)).toBe(false)
-  expect(disarmed).toMatch(/^0 .*lifted the fence of "quorate promote"/s)
   expect(await run('promote')).toMatch(/^0 .*has been promoted/s)
 })
 

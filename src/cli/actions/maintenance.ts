@@ -1,36 +1,37 @@
 /** The `alarm` and `downgrade` commands. */
 
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import { isFence, SUPERSEDED_FENCE } from '../../client/fence.ts'
+import { fenceRefusal, isFence, LIFTS_FENCE } from '../../client/fence.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import type { Action, Invocation } from '../command-spec.ts'
 import { printResponse } from '../formats/report.ts'
-import { warn } from '../output.ts'
 import { callAndPrint } from './request.ts'
 
 const { alarm } = pb.MaintenanceService
-const FENCE_WARNING =
-  'Warning: this lifted the fence of "quorate promote". If the standby was promoted, both clusters ' +
-  'accept writes now: stop this one, or run "quorate promote" again'
-const SUPERSEDED_WARNING =
-  'Warning: this cluster accepts writes again, although another version of its data owns its backup. ' +
-  'It has no backup until you claim that repository, or give it another --backup-to'
 
 export function listAlarms(invocation: Invocation): Promise<void> {
   return callAndPrint(invocation, alarm, {}, ({ alarms }) => alarms.map(alarmText))
 }
 
-export async function disarmAlarms({ client, flags }: Invocation): Promise<void> {
+/** Checks for fences itself, because etcd lifts them like any other alarm. */
+export async function disarmAlarms({
+  client,
+  flags,
+  options: { callTimeoutMs },
+}: Invocation<[], { readonly allowSplitBrain?: boolean }>): Promise<void> {
   const action = pb.AlarmRequest_AlarmAction.DEACTIVATE
+  const lifting = { timeoutMs: callTimeoutMs, metadata: LIFTS_FENCE }
   const alarms: pb.AlarmMember[] = []
+  let keptFence: string | undefined
   for (const active of await activeAlarms(client)) {
-    alarms.push(...(await client.maintenance.alarm({ ...active, action })).alarms)
-    if (!isFence(active.memberId, active.alarm)) continue
-    warn(active.memberId === SUPERSEDED_FENCE ? SUPERSEDED_WARNING : FENCE_WARNING)
+    const options = isFence(active.memberId, active.alarm) ? lifting : undefined
+    if (options && !flags.allowSplitBrain) keptFence = active.memberId
+    else alarms.push(...(await client.maintenance.alarm({ ...active, action }, options)).alarms)
   }
   printResponse(flags, alarm, pb.encodeAlarmResponse({ alarms }), {
     simple: () => alarms.map(alarmText),
   })
+  if (keptFence !== undefined) throw new Error(fenceRefusal(keptFence))
 }
 
 export async function activeAlarms(client: EtcdClient): Promise<readonly pb.AlarmMember[]> {

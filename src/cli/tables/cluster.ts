@@ -159,7 +159,13 @@ export const CLUSTER_COMMANDS: CommandTable = {
         load: async () => (await maintenance()).listAlarms,
       },
       disarm: {
-        summary: 'Clear all alarms',
+        summary: 'Clear all alarms, except the fence of a replaced cluster',
+        flags: [
+          {
+            syntax: '--allow-split-brain',
+            help: 'lift a fence too, although the other cluster may also accept writes',
+          },
+        ],
         formats: WITH_FIELDS,
         load: async () => (await maintenance()).disarmAlarms,
       },

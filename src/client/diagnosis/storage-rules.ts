@@ -133,13 +133,13 @@ const ALARM_ADVICE: Readonly<Record<string, string>> = {
 
 const FENCED = critical(
   'The cluster accepts no writes, because "quorate promote" has fenced it.',
-  'If its standby was promoted, stop this cluster, and do not disarm the alarm. Otherwise run "quorate promote" again.',
+  'If its standby was promoted, stop this cluster. Otherwise run "quorate promote" again.',
 )
 
 const SUPERSEDED = critical(
   'The cluster serves no requests, because another version of its data owns its backup.',
   'Decide which of the two goes on. The log of the leader and the console give the command for each choice. ' +
-    'If you have removed --backup-to so that both run, use "quorate alarm disarm".',
+    'If you have removed --backup-to so that both run, use "quorate alarm disarm --allow-split-brain".',
 )
 
 export function alarms(facts: ClusterFacts): Verdict[] {

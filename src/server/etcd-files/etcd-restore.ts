@@ -151,7 +151,10 @@ export async function restoreHistory(
       const keys = history.liveCount
       const state = bumpRevision === 0 ? found : await bump(found, bumpRevision, add)
       result = { ok: true, revision: state.revision, keys, leases: state.leases.length }
-      const checkpoint = asStandby(newCheckpoint(state, identity, history), options.standbyOf)
+      // A fence stopped the cluster of the snapshot, and says nothing about its data.
+      const alarms = state.alarms.filter(({ memberId, type }) => !isFence(memberId, type))
+      const restored = newCheckpoint({ ...state, alarms }, identity, history)
+      const checkpoint = asStandby(restored, options.standbyOf)
       return (storage) => storage.state.saveCheckpoint(encodeCheckpoint(checkpoint))
     })
     return failure ?? result ?? refused(file, 'nothing was restored')
@@ -211,8 +214,6 @@ export function newCheckpoint(
     stateHash: history.checksum,
     confState: { ...EMPTY_CONF_STATE, voters: ordered.map(({ id }) => id) },
     ...state,
-    // A promotion's fence stopped the cluster of the snapshot, and says nothing about its data.
-    alarms: state.alarms.filter((alarm) => !isFence(alarm.memberId, alarm.type)),
     membership: {
       members: ordered.map(({ id, name, peerUrls }) => {
         return { id, name, peerUrls, clientUrls: [], isLearner: false }

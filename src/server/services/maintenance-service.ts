@@ -2,10 +2,12 @@
 
 import type { Logger } from '../../base/ports.ts'
 import { SharedRun } from '../../base/shared-run.ts'
+import { fenceRefusal, isFence, LIFT_FENCE_HEADER } from '../../client/fence.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import type { ResponseStream } from '../../rpc/engine.ts'
 import { STATUS, StatusError } from '../../rpc/status.ts'
 import {
+  AlarmRequest_AlarmAction as AlarmAction,
   AlarmType,
   MaintenanceService as Rpc,
   StandbyPhase,
@@ -131,7 +133,8 @@ export class MaintenanceService {
     }
   }
 
-  async alarm(request: AlarmRequest, caller: Caller): Promise<AlarmResponseInput> {
+  async alarm(request: AlarmRequest, caller: ClientCall): Promise<AlarmResponseInput> {
+    checkFenceStays(request, caller)
     const { proposer, headers } = this.#parts
     const outcome = await proposer.propose<AlarmResponseInput>(
       { case: 'alarm', value: request },
@@ -240,6 +243,13 @@ export class MaintenanceService {
     if (!outcome.ok) throw etcdError(outcome.error)
     return {}
   }
+}
+
+/** Jobs that disarm every alarm are common, and must not make a second cluster writable. */
+function checkFenceStays({ action, memberId, alarm }: AlarmRequest, call: ClientCall): void {
+  if (action !== AlarmAction.DEACTIVATE || !isFence(memberId, alarm)) return
+  if (call.metadata(LIFT_FENCE_HEADER) === 'true') return
+  throw new StatusError(STATUS.FAILED_PRECONDITION, fenceRefusal(memberId))
 }
 
 const ALARM_NAMES = new Map<number, string>(

@@ -192,7 +192,9 @@ test.concurrent('a cluster from an old copy of the volume saves nothing, and ser
   await untilEventually('the fence', () => isFenced(copy))
   await copy.waitForOutput(/with another version of this data/)
   await failing(copy, 'backup')
-  expect((await run('alarm', 'disarm', '--endpoints', copy.endpoint))[0]).toBe(0)
+  const disarm = ['alarm', 'disarm', '--endpoints', copy.endpoint]
+  expect((await run(...disarm))[0]).toBe(1)
+  expect((await run(...disarm, '--allow-split-brain'))[0]).toBe(0)
   await restorable(production)
   // The copy does not take over while production is away either.
   await comesBackWith(production, ['after the copy', 'production'])

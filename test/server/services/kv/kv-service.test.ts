@@ -18,7 +18,7 @@ import {
   decodeTxnResponse,
 } from '../../../../src/codec/generated/etcdserverpb.ts'
 import { STATUS } from '../../../../src/rpc/status.ts'
-import { fenceOf } from '../../../../src/client/fence.ts'
+import { fenceOf, LIFTS_FENCE, SUPERSEDED_FENCE } from '../../../../src/client/fence.ts'
 import type { Encodable } from '../../../../src/server/reads/record-parts.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../../support/member.ts'
 import { plainKv, plainRange, plainTxn } from '../../support/plain.ts'
@@ -322,6 +322,23 @@ describe('a CORRUPT alarm', () => {
     await raise(memberId)
     await Promise.all(reads().map((read) => expect(read).rejects.toMatchObject(corrupt)))
   })
+
+  test.each([fenceOf('0123456789abcdef', 1), SUPERSEDED_FENCE])(
+    'is lifted only on purpose if it is the fence %s',
+    async (memberId) => {
+      await raise(memberId)
+      const action = AlarmRequest_AlarmAction.DEACTIVATE
+      const disarm = { action, memberId, alarm: AlarmType.CORRUPT }
+      await expect(server.call('Maintenance.Alarm', disarm)).rejects.toThrow('stays fenced')
+      await expect(put('a')).rejects.toMatchObject(corrupt)
+      const headers = new Map(Object.entries(LIFTS_FENCE))
+      await server.call('Maintenance.Alarm', disarm, {
+        ...CONTEXT,
+        metadata: (n) => headers.get(n),
+      })
+      await put('a')
+    },
+  )
 
   test('stops only writes if it names another member', async () => {
     await raise('00000000000000aa')
