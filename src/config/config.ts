@@ -299,7 +299,7 @@ function toConfig(
       settings['rejoin-after-loss'] ||
       settings['restore-if-empty'] ||
       settings['standby-of'].length > 0,
-    standbyOf: standbySettingsOf(settings, readFile),
+    standbyOf: standbySettingsOf(settings, clientTls.settings, readFile),
     backup: backupSettingsOf(settings),
     heartbeatIntervalMs: settings['heartbeat-interval'],
     electionTimeoutMs: settings['election-timeout'],

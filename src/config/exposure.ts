@@ -2,7 +2,7 @@
 
 import { needsClientCertificate, type TlsSettings } from '../tls/tls-settings.ts'
 import type { Config } from './config.ts'
-import { isSecure, type ServerUrl } from './server-url.ts'
+import { isLoopback, isSecure, type ServerUrl } from './server-url.ts'
 
 type Listening = Pick<Config, 'listenClientUrls' | 'clientTls' | 'listenPeerUrls' | 'peerTls'>
 
@@ -32,8 +32,4 @@ function openAmong(urls: readonly ServerUrl[], tls: TlsSettings | undefined): st
   return urls
     .filter((url) => !isLoopback(url) && !(isGuarded && isSecure(url)))
     .map(({ href }) => href)
-}
-
-function isLoopback({ host, path }: ServerUrl): boolean {
-  return path !== undefined || /^(localhost|127\.[\d.]+|::1)$/.test(host)
 }

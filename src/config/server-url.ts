@@ -37,3 +37,7 @@ export function hasName(href: string): boolean {
   const host = hostOf(href)
   return host !== '' && isIP(host) === 0
 }
+
+export function isLoopback({ host, path }: ServerUrl): boolean {
+  return path !== undefined || /^(localhost|127\.[\d.]+|::1)$/.test(host)
+}

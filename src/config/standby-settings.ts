@@ -1,8 +1,10 @@
 /** The settings of --standby-of. */
 
 import { readTlsFiles, type ReadFile } from '../tls/tls-files.ts'
+import { needsClientCertificate, type TlsSettings } from '../tls/tls-settings.ts'
 import type { Settings } from './flags.ts'
 import { InvalidSetting } from './given-settings.ts'
+import { isLoopback, isSecure } from './server-url.ts'
 
 export interface StandbySettings {
   readonly endpoints: readonly string[]
@@ -15,6 +17,7 @@ const FILES = ['standby-cacert', 'standby-cert', 'standby-key'] as const
 
 export function standbySettingsOf(
   settings: Settings,
+  clientTls: TlsSettings | undefined,
   readFile: ReadFile,
 ): StandbySettings | undefined {
   const { 'standby-of': endpoints, 'standby-user': login, 'standby-password': given } = settings
@@ -41,7 +44,20 @@ export function standbySettingsOf(
       'the login needs both parts: --standby-user name:password, or --standby-password',
     )
   }
+  // The standby gets its source's logins, but only its own flags can require certificates.
+  if (certFile !== '' && name === '') refuseOpenPorts(settings, clientTls)
   return { endpoints, tls, user: name === '' ? undefined : { name, password } }
+}
+
+function refuseOpenPorts(settings: Settings, tls: TlsSettings | undefined): void {
+  const urls = [...settings['listen-client-urls'], ...settings['listen-client-http-urls']]
+  const isGuarded = tls !== undefined && needsClientCertificate(tls)
+  const hasPlainPort = urls.some((url) => !isSecure(url) && !isLoopback(url))
+  if ((isGuarded && !hasPlainPort) || settings['standby-allow-open']) return
+  throw new InvalidSetting(
+    'the source needs --standby-cert, but anybody could read its keys here: listen for clients ' +
+      'on https:// with --trusted-ca-file, or add --standby-allow-open',
+  )
 }
 
 const CLIENT_TLS = {

@@ -16,8 +16,9 @@ import type { Invocation } from '../command-spec.ts'
 import { print, printText } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { sourceOptions, type SourceFlags } from '../source-flags.ts'
+import { refuseOpenTarget, type OpenTargetFlags } from './open-target.ts'
 
-interface Flags extends SourceFlags {
+interface Flags extends SourceFlags, OpenTargetFlags {
   readonly prefix?: readonly string[]
   readonly destPrefix?: readonly string[]
   readonly overwrite?: boolean
@@ -31,7 +32,8 @@ export async function importKeys({
   options,
   client: to,
 }: Invocation<[], Flags>): Promise<void> {
-  const source = new EtcdClient(await sourceOptions(flags))
+  const from = await sourceOptions(flags)
+  const source = new EtcdClient(from)
   const sections = sectionsOf(flags)
   const nowMs = (): number => performance.now()
   const lag = new Lag(nowMs)
@@ -41,6 +43,7 @@ export async function importKeys({
     await serveMetrics(flags.listenMetricsUrl, metrics.registry)
   }
   exitOnSignal(flags.cutOver ? 'the cutover was interrupted: run this command again' : undefined)
+  if (flags.allowOpenTarget !== true) await refuseOpenTarget(from, options)
   const { maxTxnOps, overwrite: overwrites = false, cutOver: cutsOver = false } = flags
   const progress = new Progress()
   const summary = await runImport(
@@ -82,7 +85,9 @@ function reportOf(summary: CutoverSummary): readonly string[] {
     `leases, each with its full TTL: ${grouped(leases)}`,
     ...(users + roles > 0 ? [`users: ${users}, roles: ${roles}`] : []),
     ...(isAuthEnabled
-      ? ['authentication is enabled on the new cluster; clients log in as before']
+      ? [
+          'authentication is enabled on the new cluster; users that it already had keep their passwords',
+        ]
       : []),
     ...losses.map((loss) => `not carried over: ${loss}`),
     'the import is over: point the clients to the new cluster',

@@ -4,7 +4,7 @@ import type { Key } from '../../base/key.ts'
 import { copiesQuotas } from '../../base/quota-keys.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
-import { EtcdClient } from '../../client/etcd-client.ts'
+import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
 import { keyPages } from '../../client/key-pages.ts'
 import { watchWithProgress } from '../../client/library/watch-progress.ts'
 import { withRoomAdvice } from '../../client/no-room.ts'
@@ -19,9 +19,10 @@ import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
 import { reportBreak } from '../watch-break.ts'
+import { refuseOpenTarget, type OpenTargetFlags } from './open-target.ts'
 import { rangeOf } from './request.ts'
 
-interface MirrorFlags extends ClientFlags {
+interface MirrorFlags extends ClientFlags, OpenTargetFlags {
   readonly prefix?: string
   readonly destPrefix?: string
   readonly noDestPrefix?: boolean
@@ -49,7 +50,9 @@ export async function makeMirror(
   const to = keyOfText(noDestPrefix ? '' : destPrefix || prefix)
   const renamed = (key: Key): Key => (to + key.slice(from.length)) as Key
   const range = rangeOf([prefix], { prefix: true })
-  const destination = await destinationOf(invocation)
+  const target = await destinationOf(invocation)
+  if (flags.allowOpenTarget !== true) await refuseOpenTarget(invocation.options, target)
+  const destination = new EtcdClient(target)
   let copied = 0
   const reporter = setInterval(() => print([String(copied)]), REPORT_EVERY_MS)
   try {
@@ -93,7 +96,7 @@ async function destinationOf({
   flags,
   options,
   input,
-}: Invocation<[destination: string], MirrorFlags>): Promise<EtcdClient> {
+}: Invocation<[destination: string], MirrorFlags>): Promise<ClientOptions> {
   const own: ClientFlags = {
     endpoints: args,
     cacert: flags.destCacert,
@@ -107,7 +110,7 @@ async function destinationOf({
   }
   const { endpoints, tls, user } = await clientOptions(own, input, 'Destination Password: ')
   // The source's token must not reach another cluster.
-  return new EtcdClient({ ...options, endpoints, tls, user, token: undefined })
+  return { ...options, endpoints, tls, user, token: undefined }
 }
 
 /** Groups events into one transaction for each revision, split after `maxOps` operations. */

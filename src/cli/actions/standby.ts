@@ -4,11 +4,12 @@ import { randomUUID } from 'node:crypto'
 import { dirname, resolve } from 'node:path'
 import { counted, keysText } from '../../base/amounts.ts'
 import type { Logger } from '../../base/ports.ts'
+import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { hasCode } from '../../client/client-call.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
 import { isRefusal } from '../../client/refusals.ts'
-import { isMemberFailure } from '../../client/retry-policy.ts'
+import { isMemberFailure, isTemporary } from '../../client/retry-policy.ts'
 import {
   PromotionRequest_Action as Action,
   PromotionService,
@@ -17,6 +18,7 @@ import {
 import { readInitialCluster } from '../../config/initial-cluster.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { founding } from '../../server/bootstrap/origin.ts'
+import { delay } from '../../server/turn.ts'
 import { REAL_TIME } from '../../standby/real-time.ts'
 import { sourceOver } from '../../standby/source-client.ts'
 import { standbyOver } from '../../standby/standby-client.ts'
@@ -30,8 +32,9 @@ import { print, printText, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { sourceOptions, type SourceFlags } from '../source-flags.ts'
 import { withInterruption } from './interruption.ts'
+import { isOpen, openTargetError, type OpenTargetFlags } from './open-target.ts'
 
-interface StandbyFlags extends SourceFlags {
+interface StandbyFlags extends SourceFlags, OpenTargetFlags {
   readonly create?: string
   readonly name?: string
   readonly initialCluster?: string
@@ -51,6 +54,7 @@ interface PromoteFlags extends Omit<SourceFlags, 'from'> {
   readonly ignoreOpenPorts?: readonly string[]
 }
 
+const RETRY_MS = 1000
 const DEFAULT_BUMP = 1_000_000_000
 /** The default TTL of a session in etcd's clients. */
 const DEFAULT_LOCK_TTL_MS = 60_000
@@ -71,9 +75,25 @@ export async function standby({ flags, options }: Invocation<[], StandbyFlags>):
       await serveMetrics(flags.listenMetricsUrl, standbyMetrics(follower))
     }
     exitOnSignal()
+    // The standby gets its source's logins, but only its own flags can require certificates.
+    const hasOnlyCertificate = Boolean(flags.fromCert) && from.user === undefined
+    if (hasOnlyCertificate && flags.allowOpenTarget !== true) await refuseOpenStandby(options)
     await follower.run(new AbortController().signal)
     print(['the standby was promoted, and no longer follows its source'])
   })
+}
+
+/** Waits for a standby that is down, as the follower does. */
+async function refuseOpenStandby(options: ClientOptions): Promise<void> {
+  for (let failures = 0; ; failures++, await delay(RETRY_MS)) {
+    try {
+      if (!(await isOpen(options))) return
+      throw openTargetError(options, 'start the standby with --trusted-ca-file')
+    } catch (error) {
+      if (!isTemporary(error)) throw error
+      if (failures === 0) printText([`waiting for the standby: ${reasonOf(error)}`])
+    }
+  }
 }
 
 async function create(from: ClientOptions, path: string, flags: StandbyFlags): Promise<void> {

@@ -4,7 +4,7 @@ import type { CommandTable } from '../command-spec.ts'
 import { append, parseInt64, parseWholeNumber } from '../value-parsers.ts'
 import { BACKUP, BACKUP_KEY } from './backup.ts'
 import { RESTORE, SNAPSHOT_FILE, SNAPSHOT_RESTORE } from './restore.ts'
-import { BACKUP_KEY_FILE, sourceFlags, TABULAR } from './shared.ts'
+import { ALLOW_OPEN_TARGET, BACKUP_KEY_FILE, sourceFlags, TABULAR } from './shared.ts'
 import { PROMOTE, STANDBY } from './standby.ts'
 
 const snapshots = () => import('../actions/snapshots.ts')
@@ -55,6 +55,7 @@ export const DATA_COMMANDS: CommandTable = {
         parse: append,
       },
       { syntax: '--overwrite', help: 'allow changing and deleting keys that exist in the target' },
+      ALLOW_OPEN_TARGET,
       {
         syntax: '--max-txn-ops <count>',
         help: "the target's --max-txn-ops",
@@ -93,6 +94,7 @@ export const DATA_COMMANDS: CommandTable = {
         parse: parseWholeNumber,
         default: 128,
       },
+      ALLOW_OPEN_TARGET,
       { syntax: '--dest-cacert <file>', help: '--cacert for the destination', kind: 'file' },
       { syntax: '--dest-cert <file>', help: '--cert for the destination', kind: 'file' },
       { syntax: '--dest-key <file>', help: '--key for the destination', kind: 'file' },

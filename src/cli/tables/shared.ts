@@ -44,6 +44,12 @@ export const BACKUP_KEY_FILE: FlagSpec = {
   parse: parseNonEmpty,
 }
 
+/** For the commands that copy keys from one cluster to another. */
+export const ALLOW_OPEN_TARGET: FlagSpec = {
+  syntax: '--allow-open-target',
+  help: 'copy the keys of a protected cluster to one that requires no login or certificate',
+}
+
 /** For commands that call a second cluster. `other` names the cluster at --endpoints. */
 export function sourceFlags(other: string, isRequired = true): readonly FlagSpec[] {
   const flags: FlagSpec[] = [

@@ -3,7 +3,7 @@
 import { parseDurationMs } from '../../config/durations.ts'
 import type { CommandSpec } from '../command-spec.ts'
 import { parseEndpoints, parseNonEmpty, parseTimeout, parseWholeNumber } from '../value-parsers.ts'
-import { sourceFlags } from './shared.ts'
+import { ALLOW_OPEN_TARGET, sourceFlags } from './shared.ts'
 
 const actions = () => import('../actions/standby.ts')
 
@@ -38,6 +38,7 @@ export const STANDBY: CommandSpec = {
       shownDefault: '10m',
     },
     { syntax: '--listen-metrics-url <url>', help: 'serve /metrics at this URL, including the lag' },
+    ALLOW_OPEN_TARGET,
     ...sourceFlags('standby'),
   ],
   formats: [],

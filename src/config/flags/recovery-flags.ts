@@ -63,6 +63,11 @@ export const RECOVERY_FLAGS = {
     description: 'password for --standby-user, unless that flag includes it',
     parse: anyText,
   },
+  'standby-allow-open': {
+    ...BOOLEAN,
+    default: 'false',
+    description: 'serve clients without certificates, although the source needs --standby-cert',
+  },
 } as const satisfies Readonly<Record<string, Flag<unknown>>>
 
 function place(text: string): Parsed<string> {

@@ -215,7 +215,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     client.close()
   })
 
-  it('import users with their passwords and permissions, and then require logins', async () => {
+  it('import users with their passwords and permissions, into a cluster with logins', async () => {
     await shell.startServer('etcd --data-dir old.etcd', 9)
     await shell.startServer('quorate --data-dir new.etcd')
     const [old, client] = [shell.client(9), shell.client()]
@@ -229,7 +229,11 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     await old.ok('Auth.RoleGrantPermission', { name: 'ann', perm })
     await old.ok('Auth.AuthEnable', {})
     const [command = ''] = migrationCommands('Import a running cluster', 1)
-    await shell.run([`${command} --from-user root:secret`])
+    await shell.run([
+      'quorate user add root:other',
+      'quorate auth enable',
+      `${command} --from-user root:secret --user root:other`,
+    ])
 
     const key = Buffer.from('app/1')
     expect(await client.call('KV.Range', { key })).toMatchObject({ ok: false })

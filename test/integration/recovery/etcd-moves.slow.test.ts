@@ -47,7 +47,7 @@ describe.skipIf(isMissing(etcd))(suiteName('moving between this server and etcd'
     await from.ok('Auth.AuthEnable', {})
     const sides = ['--from', source.clientUrl, '--endpoints', target.clientUrl]
     const words = ['import', ...sides, '--from-user', 'root:secret', '--cut-over']
-    const { child } = await bed.runQuorate(words)
+    const { child } = await bed.runQuorate([...words, '--allow-open-target'])
     expect(child.output).toContain('the import is over')
 
     const login = (password: string): Promise<unknown> =>
