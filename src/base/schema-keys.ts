@@ -5,6 +5,7 @@
  */
 
 import type { Key } from './key.ts'
+import { isMarkKey } from './mark-keys.ts'
 import { QUOTA_PREFIX } from './quota-keys.ts'
 import { TextFinder } from './text-finder.ts'
 
@@ -60,9 +61,9 @@ export function overlapsFolder(pattern: string, folder: Key): boolean {
   return isFolderPattern(pattern) && names.every((name, i) => nameMatcher(wanted[i] ?? '')(name))
 }
 
-/** No schema applies to schemas or quotas, so that a wide pattern cannot block changes to them. */
+/** No schema applies to schemas, quotas or marks, so a wide pattern cannot block changes to them. */
 function isReserved(key: Key): boolean {
-  return key.startsWith(SCHEMA_PREFIX) || key.startsWith(QUOTA_PREFIX)
+  return key.startsWith(SCHEMA_PREFIX) || key.startsWith(QUOTA_PREFIX) || isMarkKey(key)
 }
 
 /** Returns a test for one name, in which each `*` of the pattern may stand for anything. */

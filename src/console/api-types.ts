@@ -454,7 +454,12 @@ export interface ServiceState {
   readonly time: number | null
   /** The TTL of its lease; null if it has none. */
   readonly leaseSeconds: number | null
-  readonly disabled?: { readonly by: string; readonly reason: string; readonly since: string }
+  readonly disabled?: {
+    readonly by: string
+    readonly reason: string
+    readonly since: string
+    readonly until?: string
+  }
   /** The latest result of its health check. */
   readonly check?: {
     readonly status: 'passing' | 'critical'

@@ -1,10 +1,24 @@
 /** Formats instances for Prometheus's `http_sd_configs`, with labels in the style of Consul's. */
 
 import { addressOf, type ServiceInstance } from './service-instance.ts'
+import type { ServiceListing } from './service-listing.ts'
 
-/** Returns a group for each instance. */
-export function targetsOf(instances: readonly ServiceInstance[]): object {
-  return instances.map((one) => ({ targets: [addressOf(one)], labels: labelsOf(one) }))
+/** Returns a group for each instance. A disabled one still runs, so it is scraped unless it fails. */
+export function targetsOf({
+  instances,
+  disabled = [],
+}: Pick<ServiceListing, 'instances' | 'disabled'>): object {
+  const running = disabled.flatMap(({ host, port = 0, ...one }) =>
+    host === undefined || one.check?.status === 'critical' ? [] : { ...one, host, port },
+  )
+  return [
+    ...instances.map((one) => groupOf(one)),
+    ...running.map((one) => groupOf(one, { __meta_quorate_disabled: 'true' })),
+  ]
+}
+
+function groupOf(instance: ServiceInstance, labels = {}): object {
+  return { targets: [addressOf(instance)], labels: { ...labelsOf(instance), ...labels } }
 }
 
 function labelsOf({ service, id, datacenter, tags, meta = {} }: ServiceInstance): object {

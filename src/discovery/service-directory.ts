@@ -3,8 +3,9 @@
  * unknown in this data center are looked up in the copies of others, nearest first.
  */
 
-import { keyFromText, keyToBytes, type Key } from '../base/key.ts'
+import { keyFromText, keyToBytes } from '../base/key.ts'
 import { prefixRange, type KeyRange } from '../base/key-range.ts'
+import { isMarkKey, markKeyOf } from '../base/mark-keys.ts'
 import type { Logger } from '../base/ports.ts'
 import type { LeaseTable } from '../lease/lease-table.ts'
 import { decodeKeyValue, type KeyValue } from '../mvcc/kv.ts'
@@ -13,7 +14,6 @@ import type { Store } from '../mvcc/store.ts'
 import type { MemberView } from '../server/member-view.ts'
 import { countChanges } from './change-count.ts'
 import { Datacenters } from './datacenters.ts'
-import { markKeyOf, readMark } from './disabled-marks.ts'
 import { isBelow, joinNames, keyOfName, splitName, zoneOf } from './dns-name.ts'
 import { readEntry, readFields, type ServiceEntry } from './service-entry.ts'
 import { homeKey, keyIn } from './service-keys.ts'
@@ -35,6 +35,8 @@ export function directoryState(member: MemberView): DirectoryState {
 /** Limit the main-thread work for one question: per name, and in total. */
 const ENTRIES_MAX = 500
 const READS_MAX = 2000
+/** Marks and disabled entries are skipped in the key index, which costs far less than a read. */
+const SKIPS_MAX = 100_000
 /** An entry counts as one read per this many bytes, which is more than any host name needs. */
 const ENTRY_BYTES = 1024
 const WILDCARDS: ReadonlySet<string> = new Set(['*', 'any'])
@@ -60,6 +62,7 @@ export class ServiceDirectory {
   readonly #logger: Logger | undefined
   readonly #reported = new Set<string>()
   #readsLeft = READS_MAX
+  #skipsLeft = SKIPS_MAX
   #seen = { generation: -1, changes: -1, order: -1 }
   #version = 0
 
@@ -74,6 +77,7 @@ export class ServiceDirectory {
   /** Resets the read budget. Call before each question: entries can form very long chains. */
   begin(): void {
     this.#readsLeft = READS_MAX
+    this.#skipsLeft = SKIPS_MAX
   }
 
   /** The number of reads for the current question so far. */
@@ -201,25 +205,16 @@ export class ServiceDirectory {
    */
   *#inRotation(range: KeyRange): Generator<KeyValue, void> {
     const { store } = this.#state
-    const cursor = store.cursor(range, store.currentRevision)
-    for (let left = ENTRIES_MAX; left > 0;) {
-      const versions = cursor.next(left)
-      if (versions.length === 0) return
-      for (const { modRevision } of versions) {
-        if (this.#readsLeft <= 0) return
-        const record = this.#record(modRevision)
-        if (readMark(record) || this.#isDisabled(record.key)) continue
-        left--
-        yield record
+    const { currentRevision } = store
+    const cursor = store.cursor(range, currentRevision)
+    let left = ENTRIES_MAX
+    while (!cursor.isDone && this.#skipsLeft > 0) {
+      for (const { key, modRevision } of cursor.next(ENTRIES_MAX)) {
+        if (isMarkKey(key) || store.versionAt(markKeyOf(key), currentRevision)) this.#skipsLeft--
+        else if (left-- > 0 && this.#readsLeft > 0) yield this.#record(modRevision)
+        else return
       }
     }
-  }
-
-  #isDisabled(key: Key): boolean {
-    const { store } = this.#state
-    const range = { type: 'point', key: markKeyOf(key) } as const
-    const [version] = store.cursor(range, store.currentRevision).next(1)
-    return version !== undefined && readMark(this.#record(version.modRevision)) !== undefined
   }
 
   #record(revision: Revision): KeyValue {

@@ -70,7 +70,8 @@ export function readEntry(
 /**
  * Reads the fields as Go's encoding/json does for CoreDNS: names match in any case, the last of
  * several wins, and null changes nothing. JSON.parse would merge duplicates, so each name is
- * numbered. A value that is not a JSON object has no fields.
+ * numbered. A value that is not a JSON object has no fields. Unlike CoreDNS, we skip the field
+ * that `hiddenFromCoreDns` adds.
  */
 export function readFields(value: Uint8Array): EntryFields {
   const fields = new Map<string, unknown>()
@@ -80,12 +81,27 @@ export function readFields(value: Uint8Array): EntryFields {
       colon === undefined ? text : `"${count++}:${text.slice(1)}`,
     )
     for (const [name, field] of membersOf(JSON.parse(json))) {
-      if (field !== null) fields.set(name.toLowerCase().replaceAll('ſ', 's'), field)
+      if (field === null || (name === 'HOST' && field === '')) continue
+      fields.set(name.toLowerCase().replaceAll('ſ', 's'), field)
     }
   } catch {
     // It is not JSON.
   }
   return fields
+}
+
+/**
+ * Hides the entry of a disabled instance from CoreDNS, which knows no marks, or shows it again. A
+ * final `"HOST":""` blanks the host for CoreDNS, while schemas and our own lists still see `host`.
+ */
+export function hiddenFromCoreDns(entry: Buffer, isHidden: boolean): Buffer {
+  if (!isHidden && !entry.includes('"HOST"')) return entry
+  try {
+    const { HOST, ...fields } = JSON.parse(entry.toString()) as Record<string, unknown>
+    return HOST ? entry : Buffer.from(JSON.stringify(isHidden ? { ...fields, HOST: '' } : fields))
+  } catch {
+    return entry
+  }
 }
 
 /** Lists the members of an object that `readFields` has parsed, under their original names. */

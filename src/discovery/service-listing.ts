@@ -2,6 +2,7 @@
 
 import { keyFromText, ZERO_KEY, type Key } from '../base/key.ts'
 import { endOfPrefix } from '../base/key-range.ts'
+import { isMarkKey, markedKey } from '../base/mark-keys.ts'
 import type { WireRange } from '../client/key-pages.ts'
 import type { Namespace } from '../client/library/namespace.ts'
 import type { RangeRequestInput, RangeResponse } from '../codec/generated/etcdserverpb.ts'
@@ -9,7 +10,7 @@ import { decodeKeyValue } from '../codec/generated/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { readCheck, type CheckResult } from './check-results.ts'
 import { ALL_DATACENTERS, datacentersIn, POSITION_PREFIX, type Datacenter } from './datacenters.ts'
-import { markedKey, readMark, type DisabledMark } from './disabled-marks.ts'
+import { readMark, type DisabledMark } from './disabled-marks.ts'
 import {
   instanceOf,
   nameOfInstance,
@@ -71,6 +72,18 @@ export function readerIn(kv: { readonly range: ReadRange }, names: Namespace): R
   }
 }
 
+export async function readDatacenters(
+  read: ReadRange,
+  nowMs: number,
+): Promise<readonly Datacenter[]> {
+  const key = keyFromText(POSITION_PREFIX)
+  const { kvs } = await read({ key, rangeEnd: endOfPrefix(key) ?? ZERO_KEY })
+  return datacentersIn(
+    kvs.map((record) => decodeKeyValue(record).value),
+    nowMs,
+  )
+}
+
 /** `isOwn` is called for a data center name that matches no copy. */
 export async function findScopes(
   read: ReadRange,
@@ -81,12 +94,7 @@ export async function findScopes(
   const { service, zone, datacenter: wanted } = scope
   const own = { service, zone }
   if (wanted === undefined) return { scopes: [own] }
-  const key = keyFromText(POSITION_PREFIX)
-  const { kvs } = await read({ key, rangeEnd: endOfPrefix(key) ?? ZERO_KEY })
-  const all = datacentersIn(
-    kvs.map((record) => decodeKeyValue(record).value),
-    nowMs,
-  )
+  const all = await readDatacenters(read, nowMs)
   const isAll = wanted === ALL_DATACENTERS
   const datacenters = isAll ? all : all.filter(({ name }) => name === wanted)
   if (!isAll && datacenters.length === 0) {
@@ -132,7 +140,7 @@ export async function readScope(
   // Records come in key order, so an entry comes before its mark.
   for (const record of kvs) {
     const decoded = decodeKeyValue(record)
-    const mark = readMark(decoded)
+    const mark = isMarkKey(decoded.key) && readMark(decoded.value)
     const key = mark ? markedKey(decoded.key) : decoded.key
     if (mark) {
       const marked = instances.get(key) ?? failing.get(key) ?? nameOfInstance(key, scope.zone)
@@ -155,11 +163,8 @@ async function readChecked(
   scope: ServiceScope,
   revision: number,
 ): Promise<[Key, CheckedInstance][]> {
-  const { kvs } = await read({ ...rangeOfChecks(scope), revision }).catch((error: unknown) => {
-    // A user who may read services but not checks sees the instances without their results.
-    if (isDenied(error)) return { kvs: [] }
-    throw error
-  })
+  // A user who may read services but not checks sees the instances without their results.
+  const { kvs } = await read({ ...rangeOfChecks(scope), revision }).catch(nothingIfDenied)
   return kvs.flatMap((record): [Key, CheckedInstance][] => {
     const { key, value } = decodeKeyValue(record)
     const instance = instanceOf(record, scope.zone)
@@ -168,6 +173,9 @@ async function readChecked(
   })
 }
 
-function isDenied(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === STATUS.PERMISSION_DENIED
+/** Turns a read that lacked permission into an empty result, and throws any other error. */
+export function nothingIfDenied(error: unknown): Pick<RangeResponse, 'kvs'> {
+  if (!(error instanceof Error && 'code' in error && error.code === STATUS.PERMISSION_DENIED))
+    throw error
+  return { kvs: [] }
 }

@@ -88,7 +88,7 @@ export class ServiceLists {
     }
     this.#answer(request, response)
       .then(
-        (listing) => send(path === PATH ? listing : targetsOf(listing.instances)),
+        (listing) => send(path === PATH ? listing : targetsOf(listing)),
         (thrown: unknown) => sendReply(response, this.#replyTo(request, thrown)),
       )
       .catch((error: unknown) => failClient(request.account, error))

@@ -2,12 +2,9 @@
 
 import { closeSync, constants, openSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { keyFromText } from '../../base/key.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
 import { sleep } from '../../client/signals.ts'
-import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
-import { markKeyOf, readMark } from '../../discovery/disabled-marks.ts'
 import { isHost, joinNames, readHostName } from '../../discovery/dns-name.ts'
 import { keyOfInstance } from '../../discovery/service-instance.ts'
 import { parseTags } from '../../discovery/service-tags.ts'
@@ -112,16 +109,11 @@ function listedService(options: ClientOptions, flags: ServiceFlags): ListedServi
   if (readHostName(joinNames(service, zone)) === undefined) {
     report('cannot be found in DNS, where names have only letters, digits, - and _')
   }
-  const client = new EtcdClient(options)
-  const reportMark = async (): Promise<void> => {
-    if (await isDisabled(client, instance.key))
-      report('is disabled, so clients do not find it until you run quorate service enable')
-  }
-  const registration = new Registration(client, instance, ttl, {
-    onListed: (isListed) => {
-      report(isListed ? `is listed at ${host}:${port}` : 'is no longer listed')
-      if (isListed) void reportMark()
-    },
+  const registration = new Registration(new EtcdClient(options), instance, ttl, {
+    onListed: (isListed) =>
+      report(isListed ? `is listed at ${host}:${port}` : 'is no longer listed'),
+    onDisabled: (isDisabled) =>
+      report(isDisabled ? 'is disabled, so clients do not find it' : 'is enabled again'),
     onProblem: (reason) => report(`has a problem: ${reason}`),
   })
   if (check === undefined) {
@@ -140,12 +132,6 @@ function listedService(options: ClientOptions, flags: ServiceFlags): ListedServi
       return registration.close()
     },
   }
-}
-
-/** False if the mark cannot be read, as for a user who may only write. */
-async function isDisabled({ kv }: EtcdClient, key: string): Promise<boolean> {
-  const { kvs } = await kv.range({ key: markKeyOf(keyFromText(key)) }).catch(() => ({ kvs: [] }))
-  return kvs.some((record) => readMark(decodeKeyValue(record)) !== undefined)
 }
 
 interface ListedService {

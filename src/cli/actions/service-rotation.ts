@@ -1,6 +1,8 @@
 /** `quorate service disable` and `enable`: take an instance out of rotation, and put it back. */
 
 import { UsageError } from '../../base/usage-error.ts'
+import { localTime } from '../../client/local-time.ts'
+import { isOwnDatacenter } from '../../discovery/client/own-datacenter.ts'
 import { operatorName, Rotation } from '../../discovery/client/rotation.ts'
 import type { Invocation } from '../command-spec.ts'
 import { printText, warn } from '../output.ts'
@@ -8,6 +10,7 @@ import { printText, warn } from '../output.ts'
 interface RotationFlags {
   readonly zone: string
   readonly reason?: string
+  readonly for?: number
   readonly force?: boolean
 }
 
@@ -18,11 +21,14 @@ export async function disable(invocation: Switch): Promise<void> {
   const objection = await rotationOf(invocation).disable({
     by: operatorName(options),
     reason: flags.reason ?? '',
+    ttl: flags.for,
     isForced: flags.force === true,
     forceHint: 'pass --force',
+    isOwnDatacenter: (name) => isOwnDatacenter(options, name),
   })
   if (objection !== undefined) warn(`quorate: warning: ${objection}`)
-  printText([`${args[0]} is disabled`])
+  const until = flags.for === undefined ? '' : ` until ${localTime(Date.now() + flags.for * 1000)}`
+  printText([`${args[0]} is disabled${until}`])
 }
 
 export async function enable(invocation: Switch): Promise<void> {
@@ -35,5 +41,5 @@ function rotationOf({ args: [name], flags: { zone }, client }: Switch): Rotation
   if (service === undefined || id === undefined) {
     throw new UsageError(`"${name}" is not NAME/ID; quorate service list prints the instances`)
   }
-  return new Rotation(client.kv, { service, id, zone })
+  return new Rotation(client, { service, id, zone })
 }

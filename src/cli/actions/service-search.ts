@@ -129,10 +129,11 @@ function disabledLine(instance: DisabledInstance, flags: Search['flags']): strin
   return `${start}  ${markText(disabled)}${checkText(instance)}`
 }
 
-function markText({ by, since, reason }: DisabledMark): string {
-  const timeMs = Date.parse(since)
-  const time = Number.isNaN(timeMs) ? '' : ` since ${localTime(timeMs)}`
-  return `disabled${by && ` by ${visible(by)}`}${time}${remark(reason)}`
+function markText({ by, since, until = '', reason }: DisabledMark): string {
+  const time = (word: string, text: string): string =>
+    Number.isNaN(Date.parse(text)) ? '' : ` ${word} ${localTime(Date.parse(text))}`
+  const period = time('since', since) + time('until', until)
+  return `disabled${by && ` by ${visible(by)}`}${period}${remark(reason)}`
 }
 
 /** The text comes from another program, so its control characters are stripped. */

@@ -4,6 +4,7 @@
 
 import { counted, keysText } from '../../base/amounts.ts'
 import type { Key } from '../../base/key.ts'
+import { liveStateText } from '../../base/mark-keys.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import type { KeyPages } from '../../client/key-pages.ts'
 import { differencesOf, type States } from '../../client/revert/differences.ts'
@@ -187,14 +188,15 @@ async function checkFolderSchemas(
     throw new Error(`nothing was changed: the result would break ${counted(broken, 'schema')}`)
 }
 
-function printReview({ flags }: FileInvocation, reviewed: FolderReview): void {
+function printReview({ args, flags }: FileInvocation, reviewed: FolderReview): void {
   const { blocked } = reviewed
+  const live = liveStateText(folderOf(args[0]))
   const others = reviewed.counts.leased - blocked.size
-  if (others > 0) warn(`leaving ${keysText(others)} with a lease`)
+  if (others > 0) warn(`leaving ${keysText(others)} ${live}`)
   const lines = [
     ...previewLines(reviewed, { ...flags, create: 'add', masksRows: !flags.showSecrets }),
     ...listLines(
-      `Cannot write ${keysText(blocked.size)} with a lease`,
+      `Cannot write ${keysText(blocked.size)} ${live}`,
       blocked.size,
       [...blocked].slice(0, SHOWN),
     ),

@@ -4,6 +4,7 @@
 
 import { existsSync } from 'node:fs'
 import { keysText } from '../../base/amounts.ts'
+import { isLiveState, liveStateText } from '../../base/mark-keys.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
@@ -52,14 +53,14 @@ export async function readFolders(
         progress.add('reading', page.length, count, 'keys')
         for (const { key, value, lease } of page) {
           const name = key.slice(length) as Bytes
-          if (lease !== 0n) leased++
+          if (isLiveState({ key, lease })) leased++
           else if (!keys.has(name)) keys.add(name, Buffer.from(value).toString('latin1') as Bytes)
         }
       }
     })
     if (count === 0) warn(`there are no keys below ${keyText(keyOfText(folder))}`)
   }
-  if (leased > 0) warn(`skipping ${keysText(leased)} with a lease`)
+  if (leased > 0) warn(`skipping ${keysText(leased)} ${liveStateText(folders[0] ?? '')}`)
   keys.entries.sort(byKey)
   return keys
 }

@@ -4,6 +4,7 @@
 
 import { keysText } from '../../base/amounts.ts'
 import { QUOTA_PREFIX } from '../../base/quota-keys.ts'
+import { liveStateText } from '../../base/mark-keys.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import { visible } from '../../config/texts.ts'
@@ -73,7 +74,7 @@ function reviewLines({ args, flags }: RevertInvocation, past: Past, reviewed: Re
       : `${key} exists neither now nor at ${target}. For a folder, add --prefix.`
   const heading = total > 0 ? `Taking ${subject} back to ${target}:` : noChange
   const leased = samples.filter(({ kind }) => kind === 'leased').map((one) => one.key)
-  const leaving = `Leaving ${keysText(counts.leased)} with a lease, then or now`
+  const leaving = `Leaving ${keysText(counts.leased)} ${liveStateText(args[0])}, then or now`
   return [
     heading,
     ...previewLines(reviewed, { ...flags, masksRows: masksOnScreen(flags) }),

@@ -113,7 +113,7 @@ export const SERVICE: GroupSpec = {
 quorate service register --name db --port 5432 --check tcp://127.0.0.1:5432
 quorate service list [NAME]
 quorate service watch [NAME]
-quorate service disable NAME/ID [--reason TEXT]
+quorate service disable NAME/ID [--reason TEXT] [--for 1h]
 quorate service enable NAME/ID
 
 Each has --help.
@@ -160,6 +160,11 @@ Each has --help.
         'you run service enable, even if it restarts. service list shows who disabled it and why.',
       flags: [
         { syntax: '--reason <text>', help: 'why it is disabled; lists and the console show this' },
+        {
+          syntax: '--for <duration>',
+          help: 'enable it again after this long: 30m, 2d (default: never)',
+          parse: parseTtl,
+        },
         {
           syntax: '--force',
           help: 'disable it even if it is the last healthy instance, or is not registered yet',

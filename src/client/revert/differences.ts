@@ -9,6 +9,7 @@
  */
 
 import type { Key } from '../../base/key.ts'
+import { isMarkKey } from '../../base/mark-keys.ts'
 import type { KeyValue } from '../../codec/generated/mvccpb.ts'
 import { type KeyPages, PageCursor } from '../key-pages.ts'
 
@@ -22,7 +23,7 @@ export interface States {
 /**
  * The first three kinds are written, and the others are left:
  *
- * - leased: the key had a lease or has one. Its owner decides whether it exists.
+ * - leased: the key had a lease, has one, or is a mark. Its owner decides whether it exists.
  * - conflict: somebody has changed the key since `base`, if only by giving it a lease.
  */
 export type DifferenceKind = 'restore' | 'change' | 'delete' | 'leased' | 'conflict'
@@ -79,7 +80,8 @@ export function differenceOf(
   now: KeyValue | undefined,
   change: LaterChange | undefined,
 ): Difference | undefined {
-  return isSame(past, now) ? undefined : { kind: kindOf(past, now, change), key, past, now }
+  if (isSame(past, now)) return undefined
+  return { kind: isMarkKey(key) ? 'leased' : kindOf(past, now, change), key, past, now }
 }
 
 function kindOf(past?: KeyValue, now?: KeyValue, change?: LaterChange): DifferenceKind {

@@ -5,6 +5,7 @@
 import type { ServiceState, ServicesResponse } from '../api-types.ts'
 import { endOfPrefix, prefixRange, rangeEnd, rangeStart } from '../../base/key-range.ts'
 import type { Key } from '../../base/key.ts'
+import { isMarkKey, markedKey, markKeyOf } from '../../base/mark-keys.ts'
 import type { LeaseTable } from '../../lease/lease-table.ts'
 import type { KeyVersion } from '../../mvcc/key-index.ts'
 import { decodeKeyValue, leaseOf, type EncodedKeyValue } from '../../mvcc/kv.ts'
@@ -12,12 +13,7 @@ import type { Store } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/reads/sliced-reads.ts'
 import { readCheck, type CheckResult } from '../../discovery/check-results.ts'
 import type { Datacenter } from '../../discovery/datacenters.ts'
-import {
-  markedKey,
-  markKeyOf,
-  readMark,
-  type DisabledMark,
-} from '../../discovery/disabled-marks.ts'
+import { readMark, type DisabledMark } from '../../discovery/disabled-marks.ts'
 import { SERVICE_PREFIX } from '../../discovery/dns-name.ts'
 import {
   instanceOf,
@@ -31,6 +27,8 @@ import type { ResponseRoom } from './response-room.ts'
 import { invalidArgument, type ConsoleRequest } from './console-request.ts'
 
 const INSTANCES = 1000
+/** Leaves room for the marks of instances that are gone. */
+const DISABLED = 2000
 /** The number of recent changes to scan for removed instances. */
 const CHANGES = 100
 /** Records per slice; fewer if they are long. */
@@ -66,7 +64,7 @@ export async function viewServices(
   const removed = removedBelow(ports, prefix)
   const instances: ServiceState[] = []
   const disabled: ServiceState[] = []
-  const isFull = (): boolean => instances.length + disabled.length >= INSTANCES
+  const isFull = (): boolean => instances.length >= INSTANCES || disabled.length >= DISABLED
   const end = endOfPrefix(prefix)
   let start: Key | undefined = prefix
   while (start !== undefined && !isFull()) {
@@ -75,7 +73,7 @@ export async function viewServices(
     let bytes = 0
     for (const { key, modRevision, createRevision } of versions) {
       const record = store.record(modRevision)
-      const mark = readMark(decodeKeyValue(record))
+      const mark = isMarkKey(key) && readMark(decodeKeyValue(record).value)
       if (mark) disabled.push(...disabledState(ports, markedKey(key), mark))
       else if (!isDisabled(store, key))
         instances.push(...stateIn(ports, key, record, createRevision))
@@ -168,8 +166,7 @@ function recordOf(store: Store, key: Key): EncodedKeyValue | undefined {
 }
 
 function isDisabled(store: Store, key: Key): boolean {
-  const record = recordOf(store, markKeyOf(key))
-  return record !== undefined && readMark(decodeKeyValue(record)) !== undefined
+  return versionOf(store, markKeyOf(key)) !== undefined
 }
 
 function checkRecord(
@@ -192,7 +189,7 @@ function removedBelow(ports: ServiceViewPorts, prefix: Key): ServiceState[] {
     const { key, main, version, previous } = change
     const isNewest = !seen.has(key)
     seen.add(key)
-    if (!isNewest || version !== 0 || previous === undefined) return []
+    if (!isNewest || isMarkKey(key) || version !== 0 || previous === undefined) return []
     return stateIn(ports, key, store.record(previous), main)
   })
 }

@@ -2,12 +2,14 @@
  * The two keys of a registered instance: its entry, and its last check result. A key belongs to the
  * process whose lease it has. Each write is conditional on what was read, so a late one cannot
  * replace a later one. An edit of the entry that keeps the lease, such as a new weight, stays.
+ * While the instance has a mark, its entry is hidden from CoreDNS.
  *
  * Processes may share an id, as during a restart. Each takes the entry from another only until it
  * is first listed. After that it waits for the entry to be free, so they cannot take turns forever.
  */
 
 import type { Key } from '../../base/key.ts'
+import { markKeyOf } from '../../base/mark-keys.ts'
 import { hasCode } from '../../client/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { isTemporary } from '../../client/retry-policy.ts'
@@ -15,6 +17,7 @@ import type { ResumableWatch } from '../../client/watch.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue, type KeyValue } from '../../codec/generated/mvccpb.ts'
 import { STATUS } from '../../rpc/status.ts'
+import { hiddenFromCoreDns } from '../service-entry.ts'
 
 export interface WantedValues {
   readonly lease: bigint
@@ -28,7 +31,7 @@ export type Reconciliation =
   | {
       readonly type: 'listed' | 'unlisted' | 'displaced'
       readonly watches: ResumableWatch[]
-      /** The error that kept the check result from being stored. */
+      /** The error that kept the check result from being stored, or the entry from being hidden. */
       readonly refusal?: unknown
     }
   /** A key has changed since it was read. */
@@ -60,6 +63,7 @@ export class InstanceKeys {
   readonly #checkKey: Key
   readonly #written = new Map<Key, Contents | undefined>()
   #wasListed = false
+  #isDisabled = false
 
   constructor(kv: EtcdClient['kv'], entryKey: Key, checkKey: Key) {
     this.#kv = kv
@@ -67,31 +71,51 @@ export class InstanceKeys {
     this.#checkKey = checkKey
   }
 
+  /** Whether the last attempt found a mark. False if the user may not read it. */
+  get isDisabled(): boolean {
+    return this.#isDisabled
+  }
+
+  /** If a schema refuses the hidden form of the entry, the plain form is stored. */
+  async reconcile(wanted: WantedValues): Promise<Reconciliation> {
+    try {
+      return await this.#store(wanted, true)
+    } catch (error) {
+      if (!this.#isDisabled || isTemporary(error)) throw error
+      const outcome = await this.#store(wanted, false)
+      return 'watches' in outcome ? { ...outcome, refusal: error } : outcome
+    }
+  }
+
   /**
    * A refused check result, as for a missing permission or a full quota, does not hold up the
    * entry.
    */
-  async reconcile(wanted: WantedValues): Promise<Reconciliation> {
+  async #store(wanted: WantedValues, mayHide: boolean): Promise<Reconciliation> {
     try {
-      return await this.#attempt(wanted)
+      return await this.#attempt(wanted, mayHide)
     } catch (error) {
       if (wanted.check === undefined || isTemporary(error)) throw error
-      const outcome = await this.#attempt({ ...wanted, check: undefined })
+      const outcome = await this.#attempt({ ...wanted, check: undefined }, mayHide)
       const isExpected = hasCode(error, STATUS.PERMISSION_DENIED)
       return isExpected || !('watches' in outcome) ? outcome : { ...outcome, refusal: error }
     }
   }
 
-  async #attempt(wanted: WantedValues): Promise<Reconciliation> {
+  async #attempt(wanted: WantedValues, mayHide: boolean): Promise<Reconciliation> {
     const { lease } = wanted
     const entry = await this.#read(this.#entryKey, lease)
     const check = wanted.check && (await this.#read(this.#checkKey, lease))
+    const mark = await this.#read(markKeyOf(this.#entryKey), lease)
+    this.#isDisabled = mark.stored !== undefined
     if (!wanted.entry && entry.stored && !entry.seen) return { type: 'must-revoke' }
 
     const hasRival = isForeign(entry, lease)
     const isListed = wanted.entry !== undefined && !(hasRival && this.#wasListed)
     const isHeld = isListed && entry.seen !== undefined && entry.stored?.lease === lease
-    const writes = isHeld ? [] : writesFor(entry, isListed ? wanted.entry : undefined, lease)
+    const value = isHeld && entry.stored ? Buffer.from(entry.stored.value) : wanted.entry
+    const listed = value && hiddenFromCoreDns(value, mayHide && this.#isDisabled)
+    const writes = writesFor(entry, isListed ? listed : undefined, lease)
     if (check !== undefined) {
       // The stored result describes the listed process, or else the first one that failed. Only a
       // process that sees or writes its entry is sure to be the listed one.
@@ -100,7 +124,7 @@ export class InstanceKeys {
       if (!isShown) this.#written.delete(check.key)
       writes.push(...writesFor(check, isShown ? wanted.check : undefined, lease))
     }
-    const readings = check ? [entry, check] : [entry]
+    const readings = check ? [entry, check, mark] : [entry, mark]
     const response = writes.length > 0 ? await this.#write(readings, writes, lease) : undefined
     if (response?.succeeded === false) return { type: 'conflict' }
 

@@ -27,6 +27,8 @@ export interface RegisteredInstance {
 export interface RegistrationEvents {
   /** Called when this process gains or loses the entry. */
   readonly onListed: (isListed: boolean) => void
+  /** Called when the instance turns out to be disabled, and when it is enabled again. */
+  readonly onDisabled?: (isDisabled: boolean) => void
   /** Called once for each reason that a step fails. All steps but the final revoke are retried. */
   readonly onProblem: (reason: string) => void
 }
@@ -51,6 +53,7 @@ export class Registration {
   #lease: KeptLease | undefined
   #check: CheckResult | undefined
   #isListed = false
+  #isDisabled = false
   /** Aborting it starts the next round as soon as the current one has written. */
   #round = new AbortController()
   #running: Promise<void> | undefined
@@ -160,6 +163,7 @@ export class Registration {
       if (outcome.type === 'must-revoke') lease.abandon('the check has failed')
       else if (outcome.type !== 'conflict') {
         this.#setListed(outcome.type === 'listed')
+        this.#setDisabled(this.#keys.isDisabled)
         if ('refusal' in outcome) throw outcome.refusal
         this.#report('keys', outcome.type === 'displaced' ? DISPLACED : '')
         return outcome.watches
@@ -212,6 +216,12 @@ export class Registration {
     const isNew = problem !== '' && !Object.values(this.#problems).includes(problem)
     this.#problems[subject] = problem
     if (isNew) this.#events.onProblem(problem)
+  }
+
+  #setDisabled(isDisabled: boolean): void {
+    if (this.#isDisabled === isDisabled) return
+    this.#isDisabled = isDisabled
+    this.#events.onDisabled?.(isDisabled)
   }
 
   #setListed(isListed: boolean): void {

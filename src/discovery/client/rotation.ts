@@ -2,13 +2,18 @@
 
 import { hostname, userInfo } from 'node:os'
 import { keyFromText, keyToBytes, type Key } from '../../base/key.ts'
+import { markKeyOf } from '../../base/mark-keys.ts'
+import { hasCode } from '../../client/client-call.ts'
 import { ClientError } from '../../client/client-error.ts'
 import type { ClientOptions, EtcdClient } from '../../client/etcd-client.ts'
 import { Namespace } from '../../client/library/namespace.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
-import { markKeyOf, REASON_LENGTH_MAX } from '../disabled-marks.ts'
-import { keyOfInstance, nameOfInstance } from '../service-instance.ts'
-import { readerIn, readScope, type ScopeContents } from '../service-listing.ts'
+import { STATUS } from '../../rpc/status.ts'
+import { REASON_LENGTH_MAX } from '../disabled-marks.ts'
+import { isBelow } from '../dns-name.ts'
+import { keyOfInstance, nameOfInstance, type ServiceScope } from '../service-instance.ts'
+import { readDatacenters, readerIn, readScope, type ScopeContents } from '../service-listing.ts'
+import { deleteSurplusMarks } from './stale-marks.ts'
 
 export interface InstanceAddress {
   readonly service: string
@@ -19,11 +24,15 @@ export interface InstanceAddress {
 
 export interface Disabling {
   readonly by: string
+  /** If it is empty, an existing mark keeps its reason. */
   readonly reason: string
+  /** Seconds after which the mark expires. Without it, the mark stays until it is removed. */
+  readonly ttl?: number | undefined
   /** Also disables the last healthy instance, or one that is not registered. */
   readonly isForced: boolean
   /** How an error tells the caller to set `isForced`. */
   readonly forceHint: string
+  readonly isOwnDatacenter: (name: string) => Promise<boolean>
 }
 
 interface Found extends ScopeContents {
@@ -33,6 +42,8 @@ interface Found extends ScopeContents {
   readonly keys: readonly Key[]
   /** The keys of the service's other instances that are in rotation. */
   readonly others: readonly Key[]
+  /** Whether the service has any registered instance, in rotation or not. */
+  readonly isServiceKnown: boolean
 }
 
 /** Names the cluster's user, or else the account on this machine. */
@@ -46,47 +57,76 @@ export function operatorName({ user }: ClientOptions): string {
 }
 
 export class Rotation {
+  readonly #client: Pick<EtcdClient, 'kv' | 'lease'>
   readonly #kv: EtcdClient['kv']
   readonly #instance: InstanceAddress
   readonly #names: Namespace
   readonly #name: string
 
-  constructor(kv: EtcdClient['kv'], instance: InstanceAddress, names = new Namespace()) {
-    this.#kv = kv
+  constructor(
+    client: Pick<EtcdClient, 'kv' | 'lease'>,
+    instance: InstanceAddress,
+    names = new Namespace(),
+  ) {
+    this.#client = client
+    this.#kv = client.kv
     this.#instance = instance
     this.#names = names
     this.#name = `${instance.service}/${instance.id}`
   }
 
   /** Resolves with the objection that `isForced` has overruled, if there was one. */
-  async disable({ by, reason, isForced, forceHint }: Disabling): Promise<string | undefined> {
+  async disable(disabling: Disabling): Promise<string | undefined> {
+    const { reason, isForced, forceHint } = disabling
     if (typeof reason !== 'string' || reason.length > REASON_LENGTH_MAX) {
       throw new RangeError(`the reason must be a text of at most ${REASON_LENGTH_MAX} characters`)
     }
-    const value = Buffer.from(JSON.stringify({ by, reason, since: new Date().toISOString() }))
     for (;;) {
       const found = await this.#find()
-      // Without a new reason, the existing mark says more than a new one would.
-      const isDisabled = found.keys.length > 0 && found.keys.every((key) => found.disabled.has(key))
-      if (isDisabled && reason === '') return undefined
+      if (!found.isServiceKnown) await this.#checkName(disabling)
       const objection = this.#objection(found)
       if (objection !== undefined && !isForced) {
         throw new ClientError('ERR_REFUSED', `${objection}; to disable it anyway, ${forceHint}`)
       }
-      const { keys, ownKey, others, instances } = found
-      const marks = (keys.length > 0 ? keys : [ownKey]).map(markKeyOf)
-      if (marks.some((key) => instances.has(key))) {
-        throw new ClientError('ERR_CONFLICT', `${this.#name}.disabled is an instance; rename it`)
-      }
-      const { succeeded } = await this.#kv.txn({
-        // Another instance must still be in rotation, or two callers could disable the last two.
-        compare: others.slice(0, 1).flatMap((key) => this.#inRotation(key, found.revision)),
-        success: marks.map((key) => ({
-          request: { case: 'requestPut', value: { key: this.#names.key(keyToBytes(key)), value } },
-        })),
-      })
-      if (succeeded) return objection
+      if (!(await this.#mark(found, disabling))) continue
+      await this.#deleteSurplus()
+      return objection
     }
+  }
+
+  /** Resolves with false if another instance has left the rotation since it was found. */
+  async #mark(found: Found, { by, reason, ttl }: Disabling): Promise<boolean> {
+    const { keys, ownKey, others, disabled, revision } = found
+    const marked = keys.length > 0 ? keys : [ownKey]
+    // Without a new reason, the existing mark says more than a new one would.
+    const kept = reason === '' ? disabled.get(marked[0] ?? ownKey)?.disabled : undefined
+    const lease = ttl === undefined ? undefined : await this.#client.lease.leaseGrant({ ttl })
+    const until = lease && new Date(Date.now() + lease.ttl * 1000)
+    const value = Buffer.from(JSON.stringify({ by, reason, since: new Date(), ...kept, until }))
+    const { succeeded } = await this.#kv.txn({
+      // Another instance must still be in rotation, or two callers could disable the last two.
+      compare: others.slice(0, 1).flatMap((key) => this.#inRotation(key, revision)),
+      success: marked.map((key) => ({
+        request: {
+          case: 'requestPut',
+          value: {
+            key: this.#names.key(keyToBytes(markKeyOf(key))),
+            value,
+            lease: lease?.id ?? 0n,
+          },
+        },
+      })),
+    })
+    return succeeded
+  }
+
+  /** Covers all services if the user may change them all, and otherwise this one. */
+  async #deleteSurplus(): Promise<void> {
+    const within = (scope: ServiceScope) => deleteSurplusMarks(this.#kv, this.#names, scope)
+    await within({ service: '', zone: '' })
+      .catch(ifDenied(() => within(this.#instance)))
+      // The instance is disabled all the same, and the next call tries again.
+      .catch(() => undefined)
   }
 
   /** Resolves with whether the instance was disabled. */
@@ -115,7 +155,32 @@ export class Rotation {
     const listed = withId(id.toLowerCase())
     const keys = listed.length > 0 ? listed : withId(own?.id)
     const others = all.flatMap(([key]) => (instances.has(key) && !keys.includes(key) ? key : []))
-    return { ...contents, ownKey, keys, others }
+    const isServiceKnown = all.some(([, one]) => one.host !== undefined)
+    return { ...contents, ownKey, keys, others, isServiceKnown }
+  }
+
+  /**
+   * Refuses `web.dc2` and `web.skydns.local`. Lists and DNS use such names for instances whose keys
+   * are elsewhere, so a mark under them would have no effect.
+   */
+  async #checkName({ isOwnDatacenter }: Disabling): Promise<void> {
+    const refuse = (advice: string): never => {
+      throw new ClientError('ERR_REFUSED', `${this.#name} ${advice}`)
+    }
+    const { service, zone } = this.#instance
+    const [, inner, last] = /^(.+)\.([^.]+)$/.exec(service.toLowerCase()) ?? []
+    if (last === undefined) return
+    if (zone !== '' && isBelow(service.toLowerCase(), zone))
+      refuse(`includes the zone; leave out .${zone}`)
+    const copies = await readDatacenters(readerIn(this.#kv, this.#names), 0).catch(
+      ifDenied(() => []),
+    )
+    if (copies.some(({ name }) => name === last)) {
+      refuse(
+        `is in the data center ${last}; connect to that cluster, and name the service ${inner}`,
+      )
+    }
+    if (await isOwnDatacenter(last)) refuse(`includes this data center; leave out .${last}`)
   }
 
   #objection({ keys, others, instances }: Found): string | undefined {
@@ -134,5 +199,12 @@ export class Rotation {
     })
     const { GREATER, LESS } = pb.Compare_CompareResult
     return [compare(key, GREATER, 0), compare(markKeyOf(key), LESS, revision + 1)]
+  }
+}
+
+function ifDenied<Result>(fallback: () => Result): (error: unknown) => Result {
+  return (error) => {
+    if (!hasCode(error, STATUS.PERMISSION_DENIED)) throw error
+    return fallback()
   }
 }

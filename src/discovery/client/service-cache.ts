@@ -1,11 +1,11 @@
 /** Caches the instances in some scopes, and leaves out the disabled ones. */
 
 import type { Key } from '../../base/key.ts'
+import { isMarkKey, markedKey, markKeyOf } from '../../base/mark-keys.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { Namespace } from '../../client/library/namespace.ts'
 import { RangeCache, type CacheChange } from '../../client/range-cache.ts'
-import { encodeKeyValue, type KeyValue } from '../../codec/generated/mvccpb.ts'
-import { markedKey, markKeyOf, readMark } from '../disabled-marks.ts'
+import { decodeKeyValue, encodeKeyValue, type KeyValue } from '../../codec/generated/mvccpb.ts'
 import { joinNames } from '../dns-name.ts'
 import { instanceOf, rangeOfScope } from '../service-instance.ts'
 import type { ServiceInstance, ServiceScope } from '../service-instance.ts'
@@ -26,8 +26,9 @@ export class ServiceCache extends RangeCache<ServiceRecord> {
       range: names.enclose(rangeOfScope(scope)),
       parse: (record: KeyValue) => {
         const { key } = record
-        if (readMark(record)) return { key }
-        const instance = instanceOf(names.strip(encodeKeyValue(record)), scope.zone)
+        const stripped = names.strip(encodeKeyValue(record))
+        if (isMarkKey(decodeKeyValue(stripped).key)) return { key }
+        const instance = instanceOf(stripped, scope.zone)
         return instance && { key, instance }
       },
     }))
@@ -63,6 +64,5 @@ export class ServiceCache extends RangeCache<ServiceRecord> {
 }
 
 function listedAt(key: Key, lookUp: Lookup): ServiceInstance | undefined {
-  const mark = lookUp(markKeyOf(key))
-  return mark && !mark.instance ? undefined : lookUp(key)?.instance
+  return lookUp(markKeyOf(key)) ? undefined : lookUp(key)?.instance
 }

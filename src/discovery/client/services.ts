@@ -78,6 +78,8 @@ export interface InstanceOptions<Key = string> extends ServiceConnection<Key> {
 export interface DisableOptions<Key = string> extends InstanceOptions<Key> {
   /** Shown with the instance. At most 500 characters. */
   readonly reason?: string | undefined
+  /** Enables the instance again after this many milliseconds, rounded up to whole seconds. */
+  readonly forMs?: number | undefined
   /** Also disables the last healthy instance of the service, or one that is not registered. */
   readonly force?: boolean | undefined
 }
@@ -185,10 +187,16 @@ function checkOfFunction(check: () => void | Promise<void>): HealthCheck {
 export async function disableService<Use extends KeyUse = KeyUse<AnyKey>>(
   given: DisableOptions<KeyIn<Use>>,
 ): Promise<void> {
-  const entry = entryOptions(given, ['name', 'id', 'zone', 'reason', 'force'], refuse)
-  const { reason = '', force } = entry.options
-  const by = operatorName(entry.connection)
-  const disabling = { by, reason, isForced: switchOf('force', force), forceHint: 'set "force"' }
+  const entry = entryOptions(given, ['name', 'id', 'zone', 'reason', 'force', 'forMs'], refuse)
+  const { reason = '', force, forMs } = entry.options
+  const disabling = {
+    by: operatorName(entry.connection),
+    reason,
+    ttl: forMs === undefined ? undefined : Math.ceil(wholeNumber('forMs', forMs, 1) / 1000),
+    isForced: switchOf('force', force),
+    forceHint: 'set "force"',
+    isOwnDatacenter: (name: string) => isOwnDatacenter(entry.connection, name),
+  }
   await withRotation(entry, (rotation) => rotation.disable(disabling))
 }
 
@@ -209,7 +217,7 @@ async function withRotation<Result>(
     throw new TypeError('the options "name" and "id" must be strings')
   const client = new EtcdClient(connection)
   try {
-    return await change(new Rotation(client.kv, { service, id, zone }, names))
+    return await change(new Rotation(client, { service, id, zone }, names))
   } catch (error) {
     throw error instanceof CallError ? clientErrorOf(error) : error
   } finally {

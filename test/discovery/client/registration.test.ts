@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { deepStrictEqual } from 'node:assert'
 import { expect, test } from 'vitest'
 import type { Key } from '../../../src/base/key.ts'
+import { isMarkKey, markKeyOf } from '../../../src/base/mark-keys.ts'
 import { Registration } from '../../../src/discovery/client/registration.ts'
 import { checkKeyOf } from '../../../src/discovery/service-keys.ts'
 import { FATES, ModelCluster, type Permissions } from './model-cluster.ts'
@@ -56,6 +57,8 @@ const STEPS = {
   editEntry(cluster, { key }) {
     if (cluster.keys.has(key)) cluster.set(key, edited(cluster, key), cluster.keys.get(key)?.lease)
   },
+  disable: (cluster, { key }) => cluster.set(markKeyOf(key), Buffer.from('{}')),
+  enable: (cluster, { key }) => cluster.set(markKeyOf(key), undefined),
   revoke: (cluster, { key }) => cluster.revoke(cluster.keys.get(key)?.lease ?? -1n),
   landOldest: (cluster) => cluster.delayed.shift()?.(),
   landNewest: (cluster) => cluster.delayed.pop()?.(),
@@ -97,6 +100,8 @@ test('lists exactly the healthy instances once the faults end, and then makes no
       const listed = healthy.find(({ port }) => port === cluster.ownerOf(key))
       expect(listed !== undefined).toBe(healthy.length > 0)
       expect([stored(cluster, key)]).toMatchObject([listed && { host: 'h', port: listed.port }])
+      const isHidden = 'HOST' in (stored(cluster, key) ?? {})
+      expect(isHidden).toBe(listed !== undefined && cluster.keys.has(markKeyOf(key)))
       expect(alive.filter((one) => one.isListed)).toEqual(listed ? [listed] : [])
       const result = listed
         ? { port: listed.port, check: { status: 'passing' } }
@@ -108,7 +113,7 @@ test('lists exactly the healthy instances once the faults end, and then makes no
     await cluster.pass(TTL)
     expect(cluster.calls).toBe(calls)
     await Promise.all(programs.map((one) => one.close()))
-    expect(cluster.keys.size).toBe(0)
+    expect([...cluster.keys.keys()].filter((key) => !isMarkKey(key))).toEqual([])
   })
   await fc.assert(property)
 })
@@ -183,7 +188,7 @@ test('two registrations of one id stop writing, whatever each may read and write
 test('a user who may not read undoes a write whose response was lost', async () => {
   const cluster = new ModelCluster()
   const one = start(cluster, A, 1, (access) => access === 'write')
-  cluster.fates = ['ok', 'ok', 'ok', 'unanswered']
+  cluster.fates = ['ok', 'ok', 'ok', 'ok', 'unanswered']
   await one.check(true)
   expect([cluster.keys.has(A), one.isListed]).toEqual([true, false])
   await one.check(false)

@@ -94,11 +94,14 @@ function shown(answers: readonly Answer[] = []): string[] {
 }
 
 describe('names', () => {
-  test('disabled instances do not count against the 500 entries of an answer', async () => {
+  test('marks and disabled instances use up neither the entries nor the reads of a question', async () => {
     for (let i = 0; i < 300; i++) {
       await put(`local/skydns/fleet/a${i}`, '{"host":"10.0.4.1"}')
       await put(`local/skydns/fleet/a${i}.disabled`, '{}')
     }
+    await Promise.all(
+      Array.from({ length: 2000 }, (_, i) => put(`local/skydns/fleet/gone${i}.disabled`, '{}')),
+    )
     await put('local/skydns/fleet/z', '{"host":"10.0.4.2"}')
     expect(shown(ask('fleet.skydns.local').answers)).toEqual(['fleet.skydns.local A 10.0.4.2'])
   })

@@ -3,6 +3,8 @@
  */
 
 import { Resolver } from 'node:dns/promises'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import {
   disableService,
@@ -24,7 +26,9 @@ let server: RunningServer
 let cluster: { endpoints: string; timeoutMs: number }
 beforeAll(async () => {
   const dns = await freePort()
-  server = await bed.startQuorate({ args: [`--listen-dns-urls=dns://127.0.0.1:${dns}`] })
+  server = await bed.startQuorate({
+    args: [`--listen-dns-urls=dns://127.0.0.1:${dns}`, '--datacenter=dc1'],
+  })
   cluster = { endpoints: server.endpoint, timeoutMs: PATIENCE_MS }
   resolver.setServers([`127.0.0.1:${dns}`])
 })
@@ -34,6 +38,20 @@ async function quorate(...words: string[]) {
   const ended = await runInProcess([...words, '--endpoints', server.endpoint, ...PATIENT_FLAGS])
   return { ...ended, stdout: String(ended.stdout) }
 }
+
+async function ok(...words: string[]): Promise<string> {
+  const { code, stdout, stderr } = await quorate(...words)
+  expect(code, stderr).toBe(0)
+  return stdout
+}
+
+function fileOf(name: string, text: string): string {
+  const path = join(bed.temporaryDirectory(), name)
+  writeFileSync(path, text)
+  return path
+}
+
+const folderOf = (name: string): string => `/skydns/local/skydns/${name}/`
 
 /** The instance's id is its port. */
 async function register(name: string, port: number, more = {}) {
@@ -65,7 +83,7 @@ const portsOf = (all: readonly { port: number }[]): number[] =>
   all.map(({ port }) => port).toSorted((a, b) => a - b)
 
 async function expectEverywhere(name: string, ports: number[]): Promise<void> {
-  const targets = await get<{ targets: string[] }[]>(`/prometheus?name=${name}`)
+  const targets = await get<{ targets: string[] }[]>(`/prometheus?name=${name}&passing`)
   const listed = await quorate('service', 'list', name, '-w', 'json')
   const watch = watchService({ ...cluster, name })
   const found = {
@@ -92,6 +110,10 @@ describe('a disabled instance', () => {
     expect(stdout).toBe('web/2 10.0.0.1:2\n')
     expect(stderr).toMatch(/^web\/1 10.0.0.1:1 {2}disabled by \S+ since [-\d]+ [:\d]+: a leak\n$/)
     expect(await get('?name=web&passing')).not.toHaveProperty('disabled')
+    expect(await get('/prometheus?name=web')).toMatchObject([
+      { targets: ['10.0.0.1:2'] },
+      { targets: ['10.0.0.1:1'], labels: { __meta_quorate_disabled: 'true' } },
+    ])
 
     await first.close()
     const flags = ['--name=web', '--id=1', '--port=1', '--host=10.0.0.1', `--ttl=${ttl}`]
@@ -138,6 +160,7 @@ describe('a disabled instance', () => {
       failing: [],
       disabled: [{ port: 1, check: { output: 'ill' }, disabled: { reason: 'why' } }],
     })
+    expect(await get('/prometheus?name=checked')).toEqual([])
     health.isWell = true
     await expect
       .poll(async () => (await get('?name=checked')).disabled?.[0]?.check?.status)
@@ -166,13 +189,118 @@ describe('a disabled instance', () => {
     const db = await open({ ...cluster, namespace: 'stage//skydns/local/skydns/raw/' })
     await db.put('Büro:80', '{"host":"h","port":1}')
     await db.put('b', '{"host":"h","port":2}')
-    await db.put('b.disabled', '{"host":"h","port":3}')
     await disableService({ ...options, id: 'büro:80' })
-    expect(await codeOf(disableService({ ...options, id: 'b' }))).toBe('ERR_CONFLICT')
     const watch = watchService(options)
-    expect(portsOf((await watch.next()).value ?? [])).toEqual([2, 3])
+    expect(portsOf((await watch.next()).value ?? [])).toEqual([2])
     await watch.return()
   })
+})
+
+describe('disable --for', () => {
+  test('enables the instance again when the time is up', async () => {
+    for (const port of [1, 2]) await register('brief', port)
+    expect(await ok('service', 'disable', 'brief/1', '--for=1h')).toMatch(/is disabled until \d/)
+    expect((await quorate('service', 'list', 'brief')).stderr).toMatch(/ since .* until \d/)
+    await expectEverywhere('brief', [2])
+    await disableService({ ...cluster, name: 'brief', id: '1', forMs: 1 })
+    await expect.poll(async () => (await get('?name=brief')).disabled).toBeUndefined()
+    await expectEverywhere('brief', [1, 2])
+  })
+
+  test('gives way to a later disable without an end, which keeps the reason', async () => {
+    const one = { ...cluster, name: 'longer', id: '1', force: true }
+    await disableService({ ...one, forMs: 3_600_000, reason: 'why' })
+    await disableService(one)
+    const mark = await (await open(cluster)).get(`${folderOf('longer')}1.disabled`)
+    expect(mark).not.toHaveProperty('lease')
+    expect(Object.keys(JSON.parse(mark!.value) as object)).toEqual(['by', 'reason', 'since'])
+    expect(mark?.value).toContain('why')
+  })
+})
+
+describe('a mark is not data', () => {
+  test('export, diff, apply and revert leave it alone, as 0.11.0 stored it too', async () => {
+    const folder = folderOf('fixed')
+    const db = await open({ ...cluster, namespace: folder })
+    await register('fixed', 1)
+    await db.put('2', '{"host":"10.0.0.1","port":2}')
+    const { revision } = await db.put('3', '{"host":"10.0.0.1","port":3}')
+    await ok('service', 'disable', 'fixed/1')
+    await db.put('2.disabled', '{"by":"ops","reason":"","since":"2026-01-31T12:00:00.000Z"}')
+    const exported = await ok('export', folder)
+    expect(exported).not.toContain('disabled')
+    const file = fileOf('dns.yaml', exported)
+    await ok('diff', folder, file)
+    await ok('apply', folder, file, '--prune', '--yes')
+    await ok('revert', folder, '--prefix', `--rev=${revision}`, '--yes')
+    await expectEverywhere('fixed', [3])
+
+    const old = fileOf('old.yaml', `${exported}3.disabled: '{}'\n`)
+    expect(await quorate('apply', folder, old, '--yes')).toMatchObject({
+      code: 3,
+      stdout: expect.stringContaining('from "service disable"') as string,
+    })
+    await expectEverywhere('fixed', [3])
+  })
+
+  test('a key with the same ending in another folder is data', async () => {
+    await ok('put', '/config/skydns/cache.disabled', 'true')
+    expect(await ok('export', '/config/')).toContain('cache.disabled')
+  })
+
+  test('neither a schema nor a full quota refuses it, and it takes no instance’s place', async () => {
+    const folder = folderOf('strict')
+    const properties = { host: { format: 'ipv4' }, port: {} }
+    const schema = { type: 'object', required: ['host'], properties, additionalProperties: false }
+    await ok('schema', 'set', `${folder}**`, fileOf('schema.json', JSON.stringify(schema)))
+    await ok('quota', 'set', folder, '--keys=2')
+    const first = await register('strict', 1)
+    await register('strict', 2)
+    await ok('service', 'disable', 'strict/1')
+    await expectEverywhere('strict', [2])
+    await first.close()
+    await register('strict', 1)
+    expect((await get('?name=strict')).disabled).toMatchObject([{ port: 1 }])
+    const third = await quorate('put', `${folder}3`, '{"host":"10.0.0.1"}')
+    expect(third.stderr).toContain('would exceed its quota of 2 keys')
+    await ok('service', 'enable', 'strict/1')
+    await expectEverywhere('strict', [1, 2])
+    await ok('quota', 'set', folder, '--bytes=1')
+    await expect
+      .poll(async () => (await quorate('put', `${folder}2`, '{"host":"10.0.0.1"}')).code)
+      .toBe(1)
+    await ok('service', 'disable', 'strict/1')
+  })
+
+  test('only 1,000 marks outlive their instances, and a busy service loses its oldest', async () => {
+    const options = { ...cluster, namespace: 'churn/', force: true }
+    const db = await open({ ...cluster, namespace: `churn/${folderOf('').slice(0, -1)}` })
+    await db.put('pods/live', '{"host":"h"}')
+    for (const key of ['db/repair', 'pods/live', 'pods/oldest'])
+      await db.put(`${key}.disabled`, '{}')
+    await Promise.all(Array.from({ length: 997 }, (_, i) => db.put(`pods/${i}.disabled`, '{}')))
+    await disableService({ ...options, name: 'pods', id: 'last-to-fit' })
+    expect(await db.get('pods/oldest.disabled')).toBeDefined()
+    await disableService({ ...options, name: 'pods', id: 'one-more' })
+    expect(await db.get('pods/oldest.disabled')).toBeUndefined()
+    expect((await db.list('')).count).toBe(1002)
+  })
+})
+
+test('disable refuses a name that stands for keys elsewhere, even with --force', async () => {
+  const position = { sections: [{ to: 'quorate/services/dc2/' }] }
+  await ok('put', 'quorate/import/dc2', JSON.stringify(position))
+  for (const [name, problem] of [
+    ['web.dc2', 'is in the data center dc2'],
+    ['web.dc1', 'includes this data center'],
+    ['web.skydns.local', 'includes the zone'],
+  ]) {
+    const { code, stderr } = await quorate('service', 'disable', `${name}/one`, '--force')
+    expect([code, stderr]).toEqual([1, expect.stringContaining(`${name}/one ${problem}`)])
+  }
+  await ok('service', 'disable', 'api.eu/one', '--force')
+  await register('local.dc2', 1)
+  await ok('service', 'disable', 'local.dc2/1', '--force')
 })
 
 describe('the last healthy instance', () => {
@@ -193,7 +321,7 @@ describe('the last healthy instance', () => {
 
   test('stays when two callers disable the last two at once', async () => {
     for (const port of [1, 2]) await register('pair', port)
-    const { kv } = operator(cluster)
+    const { kv, lease } = operator(cluster)
     const overtaken: typeof kv = {
       ...kv,
       txn: async (request) => {
@@ -201,8 +329,17 @@ describe('the last healthy instance', () => {
         return kv.txn(request)
       },
     }
-    const rotation = new Rotation(overtaken, { service: 'pair', id: '1', zone: 'skydns.local' })
-    const disabling = { by: '', reason: '', isForced: false, forceHint: '' }
+    const rotation = new Rotation(
+      { kv: overtaken, lease },
+      { service: 'pair', id: '1', zone: 'skydns.local' },
+    )
+    const disabling = {
+      by: '',
+      reason: '',
+      isForced: false,
+      forceHint: '',
+      isOwnDatacenter: async () => false,
+    }
     await expect(rotation.disable(disabling)).rejects.toThrow('the last healthy instance')
     await expectEverywhere('pair', [1])
   })

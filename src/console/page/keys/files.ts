@@ -2,6 +2,7 @@
  * Converts a folder to a file and back. With the formats, it is a chunk that loads on first use.
  */
 
+import { isMarkKey } from '../../../base/mark-keys.ts'
 import { BYTES_MAX, tooLarge } from '../../../transfer/file-keys.ts'
 import { formatOfName, placeKeys, readKeys, writeKeys } from '../../../transfer/formats.ts'
 import { shown, toBase64, toText, type Bytes } from '../bytes.ts'
@@ -19,7 +20,7 @@ interface Entry {
 }
 
 export async function exportFolder(folder: Bytes, format: ExportFormat): Promise<void> {
-  const all = await readFolder(folder)
+  const all = (await readFolder(folder)).filter(({ key }) => !isMarkKey(key))
   const entries = all.filter(({ lease }) => lease === '')
   const file = format === 'json' ? jsonOf(entries) : yamlOf(entries, folder)
   const link = document.createElement('a')
@@ -61,7 +62,9 @@ export async function importFile(file: File, folder: Bytes): Promise<void> {
   // Pruning needs the whole folder; an import into a huge one still works without it.
   const present = mayReadPrefix(folder) ? await readFolder(folder, true).catch(() => []) : []
   const surplus = present
-    .filter(({ key, lease }) => lease === '' && !names.has(key) && !skipped.has(key))
+    .filter(
+      ({ key, lease }) => lease === '' && !isMarkKey(key) && !names.has(key) && !skipped.has(key),
+    )
     .map(({ key }) => key)
   const count = keys.leased.length
   const first = keys.leased[0]

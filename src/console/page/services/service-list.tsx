@@ -145,10 +145,12 @@ export function Instances({ instances, since, isLast }: InstancesProps): JSX.Ele
 }
 
 /** Shows who has disabled an instance, and why. */
-function Mark({ by, reason }: NonNullable<ServiceState['disabled']>): JSX.Element {
+function Mark({ by, reason, until = '' }: NonNullable<ServiceState['disabled']>): JSX.Element {
+  const endMs = Date.parse(until)
   return (
     <div class="mark">
       <span class="badge warn">{t('isDisabled')}</span>{' '}
+      {endMs > 0 && `${t('disabledUntil', { time: dateText(endMs) })} `}
       {[by && t('disabledBy', { by }), reason].filter((text) => text !== '').join(': ')}
     </div>
   )

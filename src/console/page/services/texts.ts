@@ -30,6 +30,7 @@ export const t = translator({
   disabledCount: ['{count} disabled', '{count} 个已停用'],
   isDisabled: ['disabled', '已停用'],
   disabledBy: ['by {by}', '操作者 {by}'],
+  disabledUntil: ['until {time}', '至 {time}'],
   notRegistered: ['not registered', '未登记'],
   enabled: ['Enabled', '启用'],
   switchOf: ['{name} is enabled', '启用 {name}'],

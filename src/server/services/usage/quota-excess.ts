@@ -10,6 +10,7 @@ import {
   rangeStart,
 } from '../../../base/key-range.ts'
 import { ZERO_KEY, type Key } from '../../../base/key.ts'
+import { isMarkKey } from '../../../base/mark-keys.ts'
 import { QUOTA_PREFIX, quotedPrefix, recordBytesOf } from '../../../base/quota-keys.ts'
 import { COMPACTION_CAUTION, RAISE_FOLDER_QUOTA } from '../../../client/no-room.ts'
 import type { PutRequest } from '../../../codec/generated/etcdserverpb.ts'
@@ -19,6 +20,9 @@ import type { KeyWrite } from '../kv/key-writes.ts'
 import type { FolderQuota } from './quota-table.ts'
 
 type Resource = 'keys' | 'bytes'
+
+/** Marks may exceed a quota by this much, so that an instance in a full folder can be disabled. */
+const MARKS_ALLOWANCE = { keys: 10_000, bytes: 10_000_000 }
 
 export class QuotaError extends StatusError {
   constructor({ prefix, limits: { keys = 0, bytes = 0 } }: FolderQuota, resource: Resource) {
@@ -39,16 +43,19 @@ export class QuotaError extends StatusError {
 
 export function exceededLimit(
   store: Store,
-  { prefix, limits, count }: FolderQuota,
+  { prefix, limits, count, markCount }: FolderQuota,
   writes: readonly KeyWrite[],
 ): Resource | undefined {
   if (!writes.some((write) => isPutInto(prefix, write))) return undefined
   const puts = writes.filter((write) => isPutInto(prefix, write)).map(({ value }) => value)
   const cost = puts.reduce((sum, { key, value }) => sum + recordBytesOf(key, value), 0)
-  if (count.bytes !== undefined && count.bytes + cost > (limits.bytes ?? Infinity)) return 'bytes'
+  const extra = puts.every(({ key }) => isMarkKey(key)) ? MARKS_ALLOWANCE : undefined
+  const bytesMax = (limits.bytes ?? Infinity) + (extra?.bytes ?? 0)
+  if (count.bytes !== undefined && count.bytes + cost > bytesMax) return 'bytes'
   if (limits.keys === undefined) return undefined
-  const room = Math.max(0, limits.keys - store.count(prefixRange(prefix), store.currentRevision))
-  if (puts.length <= room) return undefined
+  const free = limits.keys - store.count(prefixRange(prefix), store.currentRevision)
+  if (puts.length <= free) return undefined
+  const room = Math.max(0, free + (extra?.keys ?? Math.min(markCount(), MARKS_ALLOWANCE.keys)))
   return createdCount(store, puts) - deletedCount(store, prefix, writes) > room ? 'keys' : undefined
 }
 

@@ -3,6 +3,7 @@
 import { assert } from '../../../base/assert.ts'
 import { endOfPrefix, prefixRange } from '../../../base/key-range.ts'
 import type { Key } from '../../../base/key.ts'
+import { isMarkKey } from '../../../base/mark-keys.ts'
 import {
   parseQuota,
   QUOTA_NAME_BYTES_MAX,
@@ -15,11 +16,13 @@ import { ByteCount } from '../../../mvcc/byte-count.ts'
 import { valueOf } from '../../../mvcc/kv.ts'
 import type { Change, Commit, Store } from '../../../mvcc/store.ts'
 import type { SlicedReads } from '../../reads/sliced-reads.ts'
+import { countMarks } from './mark-count.ts'
 
 export interface FolderQuota {
   readonly prefix: Key
   readonly limits: QuotaLimits
   readonly count: ByteCount
+  readonly markCount: () => number
 }
 
 /** Every put is compared with every quota. */
@@ -40,6 +43,8 @@ export class QuotaTable {
   #quotas: FolderQuota[] = []
   /** An older release accepts any value, and any number of them. */
   #ignored: QuotaUse[] = []
+  /** By prefix. Counting walks the key index, so a count is kept until any mark changes. */
+  readonly #markCounts = new Map<Key, number>()
   #isStale = true
   #generation = 0
 
@@ -60,11 +65,11 @@ export class QuotaTable {
   /** Lists the valid quotas, and then the ignored ones. */
   uses(): QuotaUse[] {
     const store = this.#store
-    const valid = this.all.map(({ prefix, limits, count }) => ({
+    const valid = this.all.map(({ prefix, limits, count, markCount }) => ({
       key: prefix,
       maxKeys: limits.keys ?? -1,
       maxBytes: limits.bytes ?? -1,
-      usedKeys: store.count(prefixRange(prefix), store.currentRevision),
+      usedKeys: store.count(prefixRange(prefix), store.currentRevision) - markCount(),
       usedBytes: count.bytes ?? -1,
       problem: '',
     }))
@@ -75,6 +80,14 @@ export class QuotaTable {
     this.#onWritten(revision, changes)
     for (const { key } of changes) if (key.startsWith(QUOTA_PREFIX)) this.#isStale = true
     if (sweeps?.some(({ keys }) => keys.overlaps(QUOTA_RANGE))) this.#isStale = true
+    if (this.#markCounts.size === 0) return
+    if (sweeps?.length || changes.some(({ key }) => isMarkKey(key))) this.#markCounts.clear()
+  }
+
+  #markCount(prefix: Key): number {
+    const count = this.#markCounts.get(prefix) ?? countMarks(this.#store, prefix)
+    this.#markCounts.set(prefix, count)
+    return count
   }
 
   #onWritten(revision: number, changes: readonly Change[]): void {
@@ -92,10 +105,12 @@ export class QuotaTable {
     const counts = new Map(kept.map(({ prefix, count }) => [prefix, count]))
     this.#quotas = []
     this.#ignored = []
+    this.#markCounts.clear()
     for (const [prefix, parsed] of storedQuotas(store)) {
       if (parsed.ok) {
         const count = counts.get(prefix) ?? new ByteCount(store, prefix, this.#batchSize)
-        this.#quotas.push({ prefix, limits: parsed.limits, count })
+        const markCount = (): number => this.#markCount(prefix)
+        this.#quotas.push({ prefix, limits: parsed.limits, count, markCount })
       } else {
         const key = prefix.slice(0, QUOTA_NAME_BYTES_MAX) as Key
         this.#ignored.push({ ...NO_USE, key, problem: parsed.problem })
