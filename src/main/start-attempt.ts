@@ -25,7 +25,7 @@ import {
   restoredHashOf,
   type FoundingWitness,
 } from '../server/bootstrap/founding-witness.ts'
-import { identityBySettings } from '../server/bootstrap/origin.ts'
+import { FOREIGN_FOUNDERS, identityBySettings } from '../server/bootstrap/origin.ts'
 import { PeerGateway } from '../server/cluster/peer-gateway.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
@@ -86,10 +86,6 @@ const STOPPED = 'the server was stopped during startup'
 const REMOVED = 'a member that was removed from its cluster cannot start'
 const FOREIGN =
   'the data directory belongs to a different cluster than the members at its peer URLs'
-const FOREIGN_FOUNDERS =
-  'the other members have founded another cluster: --initial-cluster-token and the URLs in ' +
-  '--initial-cluster must be identical on all members; correct them, remove the new data ' +
-  'directory of this member, and start it again'
 const NO_STANDBY =
   'this member belongs to a cluster that accepts writes, and cannot become a standby: remove ' +
   '--standby-of, or start all members with empty data directories'
@@ -180,7 +176,7 @@ export class StartAttempt {
     const restoredHash = restoredHashOf(checkpoint)
     witness.watch(() => ({ clusterId, restoredHash, isNew: isStillNew(checkpoint, raw.status()) }))
     await search.close()
-    const gateway = new PeerGateway()
+    const gateway = new PeerGateway(search.unstarted)
     const observer = new PeerMetrics(checkpoint.memberId)
     const local = { identity: checkpoint, config, addresses, gateway, witness, observer }
     const peers = await this.#surroundings.openTransport(local)

@@ -158,7 +158,7 @@ export function buildBackground(core: Core, input: PartsInput): Background {
   const { accounts, applier, raftNode, proposer, state, reads, time, watchHub } = core
   const { metrics, slowRequests } = core
   const { clock, logger, transport, memory, electionTimeoutMs, quotaBackendBytes } = options
-  const { checkpoint, founders, savedRecords } = member
+  const { checkpoint, founders, loggedClientUrls, savedRecords } = member
   const { memberId, clusterId, joinedPeers = [] } = checkpoint
   const calls = new PeerCalls(transport, REQUEST_BASE_TIMEOUT_MS + electionTimeoutMs)
   const appliedIndex = (): number => applier.appliedIndex
@@ -204,6 +204,7 @@ export function buildBackground(core: Core, input: PartsInput): Background {
     heap: options.heap,
     joinedPeers,
     founders,
+    loggedClientUrls,
     hub: watchHub,
     measureSnapshot: measureSeconds(clock, metrics.disk.snapshot),
     measureReceivedSync: measureSeconds(clock, metrics.disk.receivedSync),

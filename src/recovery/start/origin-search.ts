@@ -9,6 +9,7 @@ import type { Checkpoint } from '../../server/apply/checkpoint.ts'
 import { FoundingWitness, restoredHashOf } from '../../server/bootstrap/founding-witness.ts'
 import type { SearchResult } from '../../server/bootstrap/member-search.ts'
 import {
+  founding,
   resolveOrigin,
   type Origin,
   type QueryCluster,
@@ -49,6 +50,8 @@ export type BackupPorts = Omit<StartParts, 'config' | 'logger' | 'signal'>
 export class OriginSearch {
   /** Answers other members that ask whether this one has data. */
   readonly witness = new FoundingWitness(randomUUID())
+  /** The cluster that this member has announced to its other founders. */
+  unstarted: RemoteCluster | undefined
   readonly #config: Config
   readonly #ports: OriginSearchPorts
   readonly #abort = new AbortController()
@@ -72,7 +75,7 @@ export class OriginSearch {
     const { config } = found
     const backup = await this.#startParts(config)
     const seed = await this.#seedOf(config, backup)
-    const origin = await this.#resolve(config, seed)
+    const origin = await this.#resolve(config, seed, backup)
     const isFounding = origin.ok && origin.type === 'founded'
     // A seed that has filled the directory founds a cluster too, but not an empty one.
     if (backup === undefined || !isFounding || seed?.mayFoundEmpty === false) return origin
@@ -81,11 +84,17 @@ export class OriginSearch {
       warnOfFounding(backup)
       return origin
     }
+    // A founder that had to wait was checked before it announced itself.
+    if (this.unstarted !== undefined) return origin
     const message = await refusalToFound(backup, origin, this.#ports.query)
     return message === undefined ? origin : { ok: false, message }
   }
 
-  async #resolve(config: Config, seed: Seed | undefined): Promise<Origin> {
+  async #resolve(
+    config: Config,
+    seed: Seed | undefined,
+    backup: StartParts | undefined,
+  ): Promise<Origin> {
     const { query, resolve, newcomers, logger } = this.#ports
     const pause = async (): Promise<boolean> => {
       await delay(REJOIN_PAUSE_MS)
@@ -93,7 +102,9 @@ export class OriginSearch {
     }
     const ports = { query, resolve, pause, logger }
     const mayRejoin = config.rejoinAfterLoss && newcomers !== undefined
-    if (seed === undefined && !mayRejoin) return resolveOrigin(config, ports)
+    const announce = (cluster: RemoteCluster) => this.#announceUnstarted(cluster, config, backup)
+    if (seed === undefined && !mayRejoin)
+      return resolveOrigin(config, { ...ports, ...(newcomers && { announce }) })
     const { witness } = this
     const message = await this.#listen()
     if (message !== undefined) return { ok: false, message }
@@ -107,6 +118,25 @@ export class OriginSearch {
   announce(cluster: RemoteCluster): Promise<string | undefined> {
     this.#announced = cluster
     return this.#listen()
+  }
+
+  /** The others found the cluster once they hear this, so the backup must allow that first. */
+  async #announceUnstarted(
+    cluster: RemoteCluster,
+    config: Config,
+    backup: StartParts | undefined,
+  ): Promise<string | undefined> {
+    const { name, initialCluster, initialClusterState, initialClusterToken } = config
+    const isNew = initialClusterState === 'new'
+    if (backup !== undefined && isNew && initialCluster.ok) {
+      const { refusalToFound } = await import('./founding-check.ts')
+      const founded = founding(name, initialCluster.members, initialClusterToken)
+      const refusal = await refusalToFound(backup, founded, this.#ports.query)
+      if (refusal !== undefined) return refusal
+    }
+    this.unstarted = cluster
+    this.witness.watch(() => ({ clusterId: cluster.clusterId, isNew }))
+    return this.announce(cluster)
   }
 
   async #listen(): Promise<string | undefined> {

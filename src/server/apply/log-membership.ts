@@ -3,9 +3,9 @@
  * applied are skipped by the same rules.
  */
 
-import type { Entry } from '../../raft/types.ts'
+import type { Entry, MemberId } from '../../raft/types.ts'
 import type { Checkpoint } from './checkpoint.ts'
-import { confChangeOf, membershipChange } from './log-entry.ts'
+import { confChangeOf, membershipChange, requestOf } from './log-entry.ts'
 import { Membership } from './membership.ts'
 
 /** Skips the entries that the checkpoint already includes. */
@@ -20,4 +20,22 @@ export function membershipAtEnd(
     if (membership.problemWith(change) === undefined) membership.apply(change)
   }
   return membership
+}
+
+/** Returns the client URLs that `entries` publish for members that have none in the checkpoint. */
+export function clientUrlsIn(
+  checkpoint: Parameters<typeof membershipAtEnd>[0],
+  entries: readonly Entry[],
+): ReadonlyMap<MemberId, readonly string[]> {
+  const { members } = membershipAtEnd(checkpoint, entries)
+  const missing = new Set(members.flatMap(({ id, clientUrls }) => (clientUrls[0] ? [] : id)))
+  const found = new Map<MemberId, readonly string[]>()
+  for (const entry of entries) {
+    if (missing.size === 0) break
+    if (entry.type !== 'EntryNormal' || entry.index <= checkpoint.appliedIndex) continue
+    const { request } = requestOf(entry)
+    if (request?.case === 'memberAttributes' && missing.delete(request.value.memberId))
+      found.set(request.value.memberId, request.value.clientUrls)
+  }
+  return found
 }

@@ -30,7 +30,7 @@ import type { ClusterMember } from '../apply/membership.ts'
 import { removedMessage, standAlone, type ForcePorts, type Survivor } from './forced-cluster.ts'
 import { FOUNDING_TERM, foundingEntries, unsettledEnd } from './founding-entries.ts'
 import type { ClusterIdentity, Origin } from './origin.ts'
-import { membershipAtEnd } from '../apply/log-membership.ts'
+import { clientUrlsIn, membershipAtEnd } from '../apply/log-membership.ts'
 import { entriesAfter, survivorAtEnd } from './log-revision.ts'
 import { RecountingBackend } from '../snapshot/recounting-backend.ts'
 import { loadCheck } from '../heap-check.ts'
@@ -89,6 +89,7 @@ export interface Bootstrapped {
   readonly lastIndex: number
   /** The members from a founder's settings until a leader confirms them; otherwise empty. */
   readonly founders: readonly ClusterMember[]
+  readonly loggedClientUrls: ReturnType<typeof clientUrlsIn>
 }
 
 export type BootstrapResult =
@@ -136,9 +137,10 @@ export async function bootstrap(
   const raw = newRawNode(checkpoint, log, options)
   const lastIndex = log.entries.at(-1)?.index ?? checkpoint.appliedIndex
   const founders = foundersIn(checkpoint, log)
+  const loggedClientUrls = clientUrlsIn(checkpoint, log.entries)
   return {
     ok: true,
-    member: { checkpoint, store, leases, raw, lastIndex, founders, savedRecords },
+    member: { checkpoint, store, leases, raw, lastIndex, founders, loggedClientUrls, savedRecords },
   }
 }
 

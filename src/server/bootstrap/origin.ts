@@ -2,13 +2,16 @@
  * Decides how a member without a data directory enters a cluster, from its settings and the other
  * members' responses. This runs once; afterwards the data directory records the result.
  *
- * - `--initial-cluster-state new`: derives ids from the URLs and the token. Fails if the others
- *   know that this member ran before, and waits while most of them are in another cluster.
+ * - `--initial-cluster-state new`: derives ids from the URLs and the token, and waits until enough
+ *   of the others have answered.
  * - `--initial-cluster-state existing`: gets ids from the others by matching peer URLs.
+ *
+ * Both fail if another member knows that this one ran before. It would return with its old id and
+ * an empty log, and its vote could erase entries that it had acknowledged.
  */
 
 import { haveCommonUrl } from '../../base/address.ts'
-import type { Logger } from '../../base/ports.ts'
+import type { LogFields, Logger } from '../../base/ports.ts'
 import type { MemberId } from '../../raft/types.ts'
 import type { Config } from '../../config/config.ts'
 import type { InitialCluster, InitialMember } from '../../config/initial-cluster.ts'
@@ -62,12 +65,22 @@ export type OriginConfig = Pick<
   'name' | 'initialCluster' | 'initialClusterState' | 'initialClusterToken' | 'maxLearners'
 >
 
-/** As in etcd, the check for already running members is brief. */
-const FOUNDING_TIMEOUT_MS = 1000
+/** The first rounds log nothing, and are brief, so that a machine that is off delays nobody. */
+const BRIEF_ROUNDS = 12
+const BRIEF_TIMEOUT_MS = 1000
+const PATIENT_TIMEOUT_MS = 5000
 const JOINING_TIMEOUT_MS = 10_000
 /** Polling rounds between two log lines about the wait. */
-const LOG_ROUNDS = 120
+const LOG_ROUNDS = 60
 const START_EXISTING = 'start with --initial-cluster-state existing'
+const NOBODY_ANSWERS =
+  'cannot fetch cluster info from peer urls: ' +
+  'could not retrieve cluster information from the given URLs; start another member of ' +
+  '--initial-cluster first, or correct their URLs'
+export const FOREIGN_FOUNDERS =
+  'the other members have founded another cluster: --initial-cluster-token and the URLs in ' +
+  '--initial-cluster must be identical on all members; correct them, remove the new data ' +
+  'directory of this member, and start it again'
 
 export interface OriginPorts {
   readonly query: QueryCluster
@@ -75,6 +88,11 @@ export interface OriginPorts {
   readonly logger: Logger
   /** Waits briefly, then resolves with whether startup should continue. */
   readonly pause: () => Promise<boolean>
+  /**
+   * Describes a cluster that has yet to start to its other founders, who wait for that. Returns a
+   * sentence if it cannot. Absent in an embedded cluster, whose members always start together.
+   */
+  readonly announce?: (cluster: RemoteCluster) => Promise<string | undefined>
 }
 
 export async function resolveOrigin(config: OriginConfig, ports: OriginPorts): Promise<Origin> {
@@ -83,10 +101,6 @@ export async function resolveOrigin(config: OriginConfig, ports: OriginPorts): P
     : resolveJoin(config, ports)
 }
 
-/**
- * Checks with the others first: a member that lost its data directory would return with its old id
- * and an empty log, and its vote could erase entries that it had acknowledged.
- */
 async function resolveFounding(
   { name, initialCluster, initialClusterToken }: OriginConfig,
   ports: OriginPorts,
@@ -96,51 +110,122 @@ async function resolveFounding(
   if (problem !== undefined) return { ok: false, message: problem }
   const { members } = initialCluster
   const founded = founding(name, members, initialClusterToken)
-  const own = members.find((member) => member.name === name)?.peerUrls ?? []
+  const urls = otherPeerUrls(name, members)
   for (let round = 0; ; round++) {
-    const clusters = await askAll(otherPeerUrls(name, members), ports)
-    const known = [...clusters.values()].flatMap((cluster) => cluster.members)
-    if (known.some(({ id, clientUrls }) => id === founded.memberId && clientUrls.length > 0)) {
+    const timeoutMs = round < BRIEF_ROUNDS ? BRIEF_TIMEOUT_MS : PATIENT_TIMEOUT_MS
+    const answers = await askAll(urls, timeoutMs, ports.query)
+    if ([...answers.clusters.values()].some((cluster) => hasRun(founded.memberId, cluster)))
       return { ok: false, message: bootstrappedMessage(founded.memberId) }
-    }
-    // Members of another cluster cannot help found this one. Nothing is written while there are too
-    // many of them, so the operator can still choose to join them.
-    const urls = [...clusters.keys()].filter(
-      (url) => clusters.get(url)?.clusterId !== founded.clusterId,
-    )
-    const elsewhere = members.filter(({ peerUrls }) => peerUrls.some((url) => urls.includes(url)))
-    if (elsewhere.length * 2 < members.length) return founded
-    const namesakes = known.filter(
-      ({ id, peerUrls }) => id !== founded.memberId && haveCommonUrl(own, peerUrls),
-    )
-    const isAwaited =
-      namesakes.length > 0 && namesakes.every(({ clientUrls }) => clientUrls.length === 0)
-    if (isAwaited) {
-      return {
-        ok: false,
-        message: `a cluster is already running at ${urls[0]}: to join it, ${START_EXISTING}`,
-      }
-    }
-    if (round % LOG_ROUNDS === 0) {
-      const message = waitingMessage(name, members, namesakes[0]?.id)
-      ports.logger.warn(message, { members: elsewhere.map((member) => member.name), urls })
-    }
+    const obstacle =
+      foreignObstacle(name, members, founded, answers) ??
+      (ports.announce && quorumObstacle(members, founded, answers))
+    if (obstacle === undefined) return founded
+    if (obstacle.isFinal) return { ok: false, message: obstacle.message }
+    const refusal = round === 0 ? await ports.announce?.(unstartedCluster(founded)) : undefined
+    if (refusal !== undefined) return { ok: false, message: refusal }
+    if (round % LOG_ROUNDS === BRIEF_ROUNDS) ports.logger.warn(obstacle.message, obstacle.fields)
     if (!(await ports.pause())) return { ok: false, message: 'startup was aborted' }
   }
 }
 
-/** Returns the cluster of each member that responds, by URL. */
+/** The result of asking the other members once, by URL. */
+interface Answers {
+  readonly clusters: ReadonlyMap<string, RemoteCluster>
+  readonly errors: ReadonlyMap<string, string>
+}
+
+/** A reason not to found the cluster. Unless it is final, the member waits for it to pass. */
+interface Obstacle {
+  readonly message: string
+  readonly fields?: LogFields
+  readonly isFinal?: true
+}
+
 async function askAll(
   urls: readonly string[],
-  { query, logger }: OriginPorts,
-): Promise<ReadonlyMap<string, RemoteCluster>> {
-  const asked = urls.map(async (url): Promise<[string, RemoteCluster][]> => {
-    const answer = await query(url, FOUNDING_TIMEOUT_MS)
-    if (answer.ok) return [[url, answer.cluster]]
-    logger.debug('no cluster information from a peer yet', { url, reason: answer.reason })
-    return []
-  })
-  return new Map((await Promise.all(asked)).flat())
+  timeoutMs: number,
+  query: QueryCluster,
+): Promise<Answers> {
+  const clusters = new Map<string, RemoteCluster>()
+  const errors = new Map<string, string>()
+  const asked = urls.map(async (url) => ({ url, answer: await query(url, timeoutMs) }))
+  for (const { url, answer } of await Promise.all(asked)) {
+    if (answer.ok) clusters.set(url, answer.cluster)
+    else errors.set(url, answer.reason)
+  }
+  return { clusters, errors }
+}
+
+/**
+ * A new cluster needs a majority that includes this member. Once the cluster has started, half of
+ * its members must answer besides this one, because some of them may lag. That half overlaps any
+ * majority that has recorded an earlier start of this member.
+ */
+function quorumObstacle(
+  listed: readonly InitialMember[],
+  { clusterId }: ClusterIdentity,
+  { clusters, errors }: Answers,
+): Obstacle | undefined {
+  const own = [...clusters].filter(([, cluster]) => cluster.clusterId === clusterId)
+  const isStarted = own.some(([, cluster]) => hasStarted(cluster))
+  const needed = (isStarted ? Math.ceil(listed.length / 2) : Math.floor(listed.length / 2)) + 1
+  if (membersAt([...new Map(own).keys()], listed).length + 1 >= needed) return undefined
+  const advice = isStarted
+    ? `, because this member has no data; only if it has never run, ${START_EXISTING}`
+    : ', with the same --initial-cluster and --initial-cluster-token'
+  return {
+    message: `waiting for a quorum: ${needed} of ${listed.length} members must be running and connected${advice}`,
+    fields: { errors: [...errors].map(([url, reason]) => `${url}: ${reason}`) },
+  }
+}
+
+/**
+ * Members of another cluster cannot help found this one. Nothing is written while there are too
+ * many of them, so the operator can still choose to join them.
+ */
+function foreignObstacle(
+  name: string,
+  listed: readonly InitialMember[],
+  { clusterId, memberId }: ClusterIdentity,
+  { clusters }: Answers,
+): Obstacle | undefined {
+  const foreign = new Map([...clusters].filter(([, cluster]) => cluster.clusterId !== clusterId))
+  const urls = [...foreign.keys()]
+  const elsewhere = membersAt(urls, listed)
+  if (elsewhere.length * 2 < listed.length) return undefined
+  const own = listed.find((member) => member.name === name)?.peerUrls ?? []
+  const namesakes = [...foreign.values()]
+    .flatMap((cluster) => cluster.members)
+    .filter(({ id, peerUrls }) => id !== memberId && haveCommonUrl(own, peerUrls))
+  if (![...foreign.values()].some(hasStarted)) return { message: FOREIGN_FOUNDERS, isFinal: true }
+  if (namesakes.length > 0 && !namesakes.some(hasPublished)) {
+    const message = `a cluster is already running at ${urls[0]}: to join it, ${START_EXISTING}`
+    return { message, isFinal: true }
+  }
+  const fields = { members: elsewhere.map((member) => member.name), urls }
+  return { message: waitingMessage(name, listed, namesakes[0]?.id), fields }
+}
+
+function membersAt(urls: readonly string[], listed: readonly InitialMember[]): InitialMember[] {
+  return listed.filter(({ peerUrls }) => peerUrls.some((url) => urls.includes(url)))
+}
+
+/** A member publishes its client URLs at every start, once the cluster has a leader. */
+function hasPublished({ clientUrls }: ClusterMember): boolean {
+  return clientUrls.length > 0
+}
+
+export function hasStarted({ members }: Pick<RemoteCluster, 'members'>): boolean {
+  return members.some(hasPublished)
+}
+
+function hasRun(id: MemberId, { members }: RemoteCluster): boolean {
+  return members.some((member) => member.id === id && hasPublished(member))
+}
+
+function unstartedCluster({ clusterId, members }: ReturnType<typeof founding>): RemoteCluster {
+  const unstarted = members.map((member) => ({ ...member, clientUrls: [], isLearner: false }))
+  return { clusterId, members: unstarted }
 }
 
 /** `formerId` is the other cluster's member at this member's URL. */
@@ -179,29 +264,32 @@ export async function advertisingProblem(
 /** `initialCluster` must list every member of the cluster by its peer URLs. */
 export async function resolveJoin(
   { name, initialCluster, maxLearners }: OriginConfig,
-  { query, resolve, logger }: OriginPorts,
+  { query, resolve, logger, pause, announce }: OriginPorts,
 ): Promise<Origin> {
   if (!initialCluster.ok) return initialCluster
   const { members } = initialCluster
+  const clusters: RemoteCluster[] = []
   // Query all at once and take the first match: a member that is down must not delay startup, and
   // one that lags may not know yet that this member was added.
-  const origin = await firstGood(
-    otherPeerUrls(name, members).map(async (url) => {
-      const answer = await query(url, JOINING_TIMEOUT_MS)
-      if (answer.ok && answer.cluster.members.length > 0) {
-        return joinOf(name, members, answer.cluster, maxLearners, resolve)
-      }
-      const error = answer.ok ? 'it knows no members' : answer.reason
-      logger.warn('failed to get cluster response', { address: url, error })
-      return undefined
-    }),
-  )
-  if (origin !== undefined) return origin
-  const message =
-    'cannot fetch cluster info from peer urls: ' +
-    'could not retrieve cluster information from the given URLs; start another member of ' +
-    '--initial-cluster first, or correct their URLs'
-  return { ok: false, message }
+  const asked = otherPeerUrls(name, members).map(async (url) => {
+    const answer = await query(url, JOINING_TIMEOUT_MS)
+    if (answer.ok && answer.cluster.members.length > 0) {
+      clusters.push(answer.cluster)
+      return joinOf(name, members, answer.cluster, maxLearners, resolve)
+    }
+    const error = answer.ok ? 'it knows no members' : answer.reason
+    logger.warn('failed to get cluster response', { address: url, error })
+    return undefined
+  })
+  const origin = (await firstGood(asked)) ?? { ok: false, message: NOBODY_ANSWERS }
+  if (!origin.ok) return origin
+  // The first to answer may lag, and not know that this member has run.
+  await Promise.race([Promise.all(asked), pause()])
+  if (clusters.some((cluster) => hasRun(origin.memberId, cluster)))
+    return { ok: false, message: bootstrappedMessage(origin.memberId) }
+  const unstarted = clusters.find(({ clusterId }) => clusterId === origin.clusterId)
+  const refusal = unstarted && !hasStarted(unstarted) ? await announce?.(unstarted) : undefined
+  return refusal === undefined ? origin : { ok: false, message: refusal }
 }
 
 /** Resolves with the first success or, if there is none, the first failure. */
@@ -234,10 +322,6 @@ async function joinOf(
     return { ok: false, message: 'membership: too many learner members in cluster' }
   }
   const { clusterId, members } = remote
-  const self = members.find(({ id }) => id === paired.memberId)
-  if (self !== undefined && self.clientUrls.length > 0) {
-    return { ok: false, message: bootstrappedMessage(self.id) }
-  }
   return { ok: true, type: 'joined', clusterId, memberId: paired.memberId, members }
 }
 

@@ -3,7 +3,7 @@
 import { haveCommonUrl } from '../../base/address.ts'
 import type { MemberId } from '../../raft/types.ts'
 import type { ClusterMember, Membership } from '../apply/membership.ts'
-import type { QueryCluster, RemoteCluster } from './origin.ts'
+import { hasStarted, type QueryCluster, type RemoteCluster } from './origin.ts'
 
 export type Attendance =
   | { readonly type: 'nobody' }
@@ -50,6 +50,8 @@ export class RollCall {
     const asked = peerUrls.map(async (url) => this.#ports.query?.(url, QUERY_TIMEOUT_MS))
     for (const answer of await Promise.all(asked)) {
       if (answer?.ok !== true || answer.cluster.clusterId !== this.#membership.clusterId) continue
+      // A member that waits without data cannot help a cluster that has started.
+      if (hasStarted(this.#membership) && !hasStarted(answer.cluster)) continue
       this.#answers.set(id, answer.cluster)
     }
   }

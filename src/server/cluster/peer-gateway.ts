@@ -11,7 +11,13 @@ import type { MemberId, Message, MsgSnap } from '../../raft/types.ts'
 import { NOT_READY, type Peers } from './peers.ts'
 
 export class PeerGateway implements TransportEvents {
+  readonly #unstarted: ClusterDescription | undefined
   #peers: Peers | undefined
+
+  /** `unstarted` describes a new cluster to its founders until this member knows its members. */
+  constructor(unstarted?: ClusterDescription) {
+    this.#unstarted = unstarted
+  }
 
   open(peers: Peers): void {
     assert(this.#peers === undefined, 'a gateway serves one member')
@@ -20,7 +26,7 @@ export class PeerGateway implements TransportEvents {
 
   /** Describes the cluster to a joining member; undefined until the membership is known. */
   describeCluster(): ClusterDescription | undefined {
-    return this.#peers?.describeCluster()
+    return this.#peers?.describeCluster() ?? this.#unstarted
   }
 
   describeVersion(): object | undefined {

@@ -38,6 +38,8 @@ export interface PeersPorts {
   readonly joinedPeers: readonly Peer[]
   /** On a founder, all members as known before the first election; otherwise empty. */
   readonly founders: readonly ClusterMember[]
+  /** The client URLs that members have published in the log, which may not be applied yet. */
+  readonly loggedClientUrls: ReadonlyMap<MemberId, readonly string[]>
   readonly raftNode: RaftNode
   readonly applier: Applier
   readonly state: StateStore
@@ -260,8 +262,13 @@ export class Peers implements TransportEvents {
   describeCluster(): ClusterDescription | undefined {
     const { membership } = this.#ports.applier
     const { removedIds: removed } = membership
-    const members = membership.members.length > 0 ? membership.members : this.#ports.founders
-    if (members.length === 0) return undefined
+    const { founders, loggedClientUrls } = this.#ports
+    const known = membership.members.length > 0 ? membership.members : founders
+    if (known.length === 0) return undefined
+    // Client URLs show that a member has run, so that it must not start again without its data.
+    const members = known.map((one) =>
+      one.clientUrls.length > 0 ? one : { ...one, clientUrls: loggedClientUrls.get(one.id) ?? [] },
+    )
     return { clusterId: this.#ports.clusterId, members, removed }
   }
 

@@ -1,9 +1,10 @@
-/** Three members that start at the same time with etcd's flags form one cluster. */
+/** Three members with etcd's flags form one cluster. */
 
+import { rmSync } from 'node:fs'
 import { afterAll, describe, expect, it } from 'vitest'
-import type { ProcessCluster } from '../../support/processes/cluster.ts'
+import { ProcessCluster, readyToServe } from '../../support/processes/cluster.ts'
 import { NOBODY } from '../../support/processes/cluster-member.ts'
-import { etcdProgram } from '../../support/processes/cluster-program.ts'
+import { etcdProgram, programUnderTest } from '../../support/processes/cluster-program.ts'
 import { findEtcd, isMissing, programOf, suiteName } from '../../support/programs/programs.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
 import { until } from '../../support/until.ts'
@@ -82,6 +83,40 @@ describe.concurrent('three members started together', () => {
     expect(kvs).toHaveLength(200)
     expect(Number(header.revision)).toBe(last)
   })
+})
+
+describe.concurrent('three members started one by one', () => {
+  it.for(['new', 'existing'])(
+    'form a cluster if the second is "%s", and keep out one that has lost its disk',
+    async (state, { onTestFinished }) => {
+      const cluster = new ProcessCluster(bed, programUnderTest(), {})
+      onTestFinished(() => cluster.killAll())
+      for (let n = 0; n < 3; n++) cluster.adopt(await cluster.newcomer())
+      const [first, second, third] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+      const flags = ['--initial-cluster', cluster.initialCluster]
+      first.launch(flags)
+      await first.waitForOutput(/waiting for a quorum: 2 of 3/)
+      second.launch([...flags, '--initial-cluster-state', state])
+      await readyToServe(first)
+      third.launch(flags)
+      await cluster.ready()
+      await cluster.settled()
+
+      await second.kill9()
+      const key = Buffer.from('acknowledged')
+      await until('a put succeeds', () => first.ok('KV.Put', { key }))
+      await Promise.all([first.kill9(), third.kill9()])
+      rmSync(third.dataDirectory, { recursive: true })
+      third.relaunch()
+      await third.waitForOutput(/waiting for a quorum/)
+      second.relaunch()
+      await third.exited()
+      expect(third.output).toContain('has already been bootstrapped')
+      first.relaunch()
+      await cluster.ready()
+      expect((await second.ok('KV.Range', { key }))['count']).toBe('1')
+    },
+  )
 })
 
 describe.skipIf(isMissing(etcd))(suiteName('identity', etcd), () => {

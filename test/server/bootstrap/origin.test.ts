@@ -139,6 +139,14 @@ describe('joining', () => {
     expect(await resolveOrigin(joining(), ports(query))).toMatchObject({ ok: true })
   })
 
+  test('fails if any member has seen it run, although one that lags answers first', async () => {
+    const members = [member('a'), member('b'), member('c', { clientUrls: ['http://c:1'] })]
+    const { query } = peers({ [URLS.a]: REMOTE, [URLS.b]: { ...REMOTE, members } })
+    expect(await resolveOrigin(joining(), ports(query))).toMatchObject({
+      message: expect.stringContaining('has already been bootstrapped'),
+    })
+  })
+
   test('waits for a member that knows it was added', async () => {
     const stale = { ...REMOTE, members: [member('a'), member('b')] }
     let answer: (answer: ClusterAnswer) => void = () => undefined
@@ -207,7 +215,42 @@ describe('founding', () => {
   const ids = Object.values(URLS).map((url) => memberIdOf([url], 'etcd-cluster'))
   const own = memberIdOf([URLS.c], 'etcd-cluster')
 
-  test("computes etcd's ids, whether or not the others respond", async () => {
+  const unstarted = {
+    clusterId: clusterIdOf(ids),
+    members: (['a', 'b', 'c'] as const).map((name, i) =>
+      member(name, { id: ids[i]!, name, clientUrls: [] }),
+    ),
+  }
+  const started = { ...unstarted, members: [member('a'), ...unstarted.members.slice(1)] }
+
+  test.each([
+    ['waits', 'nobody answers', 3, []],
+    ['founds', 'another founder answers', 3, [unstarted]],
+    ['waits', 'only a founder of another cluster answers', 3, [{ ...unstarted, clusterId: ID.a }]],
+    ['waits', 'one member of a started cluster answers, which may lag', 3, [started]],
+    ['founds', 'both other members of a started cluster answer', 3, [started, started]],
+    ['waits', 'one other founder answers', 5, [unstarted]],
+    ['founds', 'two other founders answer', 5, [unstarted, unstarted]],
+    ['waits', 'two members of a started cluster answer', 5, [started, unstarted]],
+    ['founds', 'three members of a started cluster answer', 5, [started, started, started]],
+  ])('%s if %s (of %i)', async (outcome, _, size, answers) => {
+    const urls = [URLS.a, URLS.b, 'http://127.0.0.1:4', 'http://127.0.0.1:5'].slice(0, size - 1)
+    const config = settings(`--initial-cluster=c=${URLS.c},${urls.map((url, i) => `m${i}=${url}`)}`)
+    const { clusterId } = identityBySettings(config)!
+    const replies = answers.map((one) => (one.clusterId === ID.a ? one : { ...one, clusterId }))
+    const { query } = peers(Object.fromEntries(replies.map((one, i) => [urls[i], one])))
+    const announce = vi.fn<NonNullable<OriginPorts['announce']>>(async () => undefined)
+    const origin = await resolveOrigin(config, { ...ports(query), announce })
+    expect(origin.ok ? 'founds' : 'waits').toBe(outcome)
+    expect(announce).toHaveBeenCalledTimes(origin.ok ? 0 : 1)
+  })
+
+  test('fails if the other founders have other settings', async () => {
+    const other = { ...unstarted, clusterId: ID.a }
+    expect(await failure(founding(), { [URLS.a]: other, [URLS.b]: other })).toMatch(/identical/)
+  })
+
+  test("computes etcd's ids, and founds at once in an embedded cluster", async () => {
     const { query, asked } = peers({})
     const origin = await resolveOrigin(founding(), ports(query))
     expect(origin).toMatchObject({
@@ -253,7 +296,7 @@ describe('founding', () => {
     const warn = vi.spyOn(logger, 'warn')
     let pauses = 0
     const pause = async (): Promise<boolean> => {
-      if (++pauses === 3) delete answers[URLS.a]
+      if (++pauses === 20) delete answers[URLS.a]
       return true
     }
     const origin = await resolveOrigin(founding(), {
@@ -261,7 +304,7 @@ describe('founding', () => {
       logger,
       pause,
     })
-    expect({ origin, pauses }).toMatchObject({ origin: { ok: true, memberId: own }, pauses: 3 })
+    expect({ origin, pauses }).toMatchObject({ origin: { ok: true, memberId: own }, pauses: 20 })
     expect(warn).toHaveBeenCalledExactlyOnceWith(
       expect.stringMatching(
         `^waiting for members that still run .* --rejoin-after-loss, or ${advice} this member`,
