@@ -1,4 +1,4 @@
-/** Creates certificates for a local cluster: an authority, one for members and one for clients. */
+/** Creates certificates for a local cluster: one authority for each kind of port. */
 
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
@@ -24,24 +24,29 @@ const LEAF = [
 
 /** Creates the certificates in `folder` unless they exist, and returns their paths. */
 export function ensureCertificates(folder) {
-  const path = (name) => join(folder, name)
-  const paths = {
-    ca: path('ca.pem'),
-    member: { cert: path('member.pem'), key: path('member-key.pem') },
-    client: { cert: path('client.pem'), key: path('client-key.pem') },
+  const { ca, member, client } = ensureAuthority(folder, 'ca', ['member', 'client'])
+  const { ca: peerCa, peer } = ensureAuthority(folder, 'peer-ca', ['peer'])
+  return { ca, member, client, peerCa, peer }
+}
+
+function ensureAuthority(folder, ca, holders) {
+  const filesOf = (name) => ({
+    cert: join(folder, `${name}.pem`),
+    key: join(folder, `${name}-key.pem`),
+  })
+  const write = (name, { cert, key }) => {
+    writeFileSync(filesOf(name).key, key, { mode: 0o600 })
+    writeFileSync(filesOf(name).cert, cert)
   }
-  // ca.pem is written last, so the other files exist when it does.
-  if (existsSync(paths.ca)) return paths
-  mkdirSync(folder, { recursive: true, mode: 0o700 })
-  const authority = newCertificate('quorate test authority', AUTHORITY)
-  for (const name of ['member', 'client']) {
-    const { cert, key } = newCertificate(name, LEAF, authority)
-    writeFileSync(paths[name].cert, cert)
-    writeFileSync(paths[name].key, key, { mode: 0o600 })
+  // The authority's certificate is written last, so the other files exist when it does.
+  if (!existsSync(filesOf(ca).cert)) {
+    mkdirSync(folder, { recursive: true, mode: 0o700 })
+    const authority = newCertificate(`quorate test ${ca}`, AUTHORITY)
+    for (const name of holders) write(name, newCertificate(name, LEAF, authority))
+    write(ca, authority)
   }
-  writeFileSync(path('ca-key.pem'), authority.key, { mode: 0o600 })
-  writeFileSync(paths.ca, authority.cert)
-  return paths
+  const issued = holders.map((name) => [name, filesOf(name)])
+  return { ca: filesOf(ca).cert, ...Object.fromEntries(issued) }
 }
 
 function newCertificate(name, extensions, authority) {

@@ -179,15 +179,15 @@ function flagsOf({ name, clientUrl, peerUrl, directory }) {
   return Object.entries(own).map(([flag, value]) => `--${flag}=${value}`)
 }
 
-function securityFlags({ ca, member: { cert, key } }) {
+function securityFlags({ ca, member: { cert, key }, peerCa, peer }) {
   return {
     'cert-file': cert,
     'key-file': key,
     'trusted-ca-file': ca,
     'client-cert-auth': true,
-    'peer-cert-file': cert,
-    'peer-key-file': key,
-    'peer-trusted-ca-file': ca,
+    'peer-cert-file': peer.cert,
+    'peer-key-file': peer.key,
+    'peer-trusted-ca-file': peerCa,
     'peer-client-cert-auth': true,
   }
 }

@@ -112,15 +112,18 @@ async function replaceLeader({ production, newRelease }: Stage): Promise<string>
 }
 
 async function renewCertificates({ production }: Stage): Promise<string> {
-  const serialOf = ({ name }: Member): string =>
-    new X509Certificate(production.file(`${name}.pem`)).serialNumber
-  const old = production.members.map(serialOf)
+  const serialOf = (member: Member, port: number): string =>
+    new X509Certificate(production.file(`${certificateOf(member, port)}.pem`)).serialNumber
+  const old = production.members.flatMap((member) => [
+    serialOf(member, 2379),
+    serialOf(member, 2380),
+  ])
   await production.renewCertificates()
   for (const member of production.members) {
     for (const port of [2379, 2380]) {
       await untilEventually(`${member.name} shows its new certificate on ${port}`, async () => {
         const served = await servedSerial(production, member, port)
-        return served === serialOf(member) && !old.includes(served)
+        return served === serialOf(member, port) && !old.includes(served)
       })
     }
   }
@@ -128,9 +131,14 @@ async function renewCertificates({ production }: Stage): Promise<string> {
   return 'new serial numbers on all client and peer ports'
 }
 
+function certificateOf({ name }: Member, port: number): string {
+  return port === 2380 ? `${name}-peer` : name
+}
+
 async function servedSerial(production: Production, member: Member, port: number): Promise<string> {
   const url = new URL(production.site.address(`https://10.0.0.${member.number}:${port}`))
-  const [ca, cert, key] = ['ca', member.name, `${member.name}-key`].map((name) =>
+  const own = certificateOf(member, port)
+  const [ca, cert, key] = [port === 2380 ? 'peer-ca' : 'ca', own, `${own}-key`].map((name) =>
     production.file(`${name}.pem`),
   )
   const address = { host: url.hostname, localAddress: url.hostname, port: Number(url.port) }

@@ -3,7 +3,7 @@
  * one that uses it, because a cluster switches over one member at a time.
  */
 
-import type { ReadFile } from '../tls/tls-files.ts'
+import { readTlsFiles, type ReadFile } from '../tls/tls-files.ts'
 import type { SelfSigned } from '../tls/self-signed.ts'
 import type { DialingTls } from '../tls/tls-dialer.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
@@ -69,9 +69,10 @@ export function peerTlsOf(
   if (!listening.ok) return listening
   const dialing = dialingOf(settings, tls, readFile)
   if (!dialing.ok) return dialing
+  const needsHost = tls.allowedNames.length === 0 && !dialing.lacksHost
   return {
     ok: true,
-    listening: listening.settings,
+    listening: listening.settings && { ...listening.settings, needsHost },
     dialing: {
       settings: dialing.settings,
       advertisedHosts: settings['initial-advertise-peer-urls'].map(({ host }) => host),
@@ -84,7 +85,12 @@ export function peerTlsOf(
 }
 
 type DialSettings =
-  | { readonly ok: true; readonly settings: TlsSettings }
+  | {
+      readonly ok: true
+      readonly settings: TlsSettings
+      /** The certificate for dialing names no host, so those of the other members may not either. */
+      readonly lacksHost: boolean
+    }
   | { readonly ok: false; readonly message: string }
 
 /** Dialing uses the listener's certificate unless a separate one is given. */
@@ -100,5 +106,8 @@ function dialingOf(settings: Settings, listening: TlsSettings, readFile: ReadFil
   }
   const isGiven = [dialing.certFile, dialing.trustedCaFile, dialing.crlFile].some((path) => path)
   const message = isGiven ? problemInFiles(dialing, flags, readFile) : undefined
-  return message === undefined ? { ok: true, settings: dialing } : { ok: false, message }
+  if (message !== undefined) return { ok: false, message }
+  const files = hasOwn ? readTlsFiles(dialing, readFile) : undefined
+  const lacksHost = files?.ok === true && files.certificates[0]?.hasHost === false
+  return { ok: true, settings: dialing, lacksHost }
 }

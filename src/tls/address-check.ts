@@ -69,6 +69,11 @@ function anyHolds(checks: readonly Promise<boolean>[]): Promise<boolean> {
   })
 }
 
+export function namesHost({ subjectAltName }: Pick<X509Certificate, 'subjectAltName'>): boolean {
+  const { addresses, names } = hostsIn(subjectAltName)
+  return addresses.length + names.length > 0
+}
+
 /** Strips the IPv6 prefix from an IPv4-mapped address. */
 export function plainAddress(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.)/i, '')

@@ -30,6 +30,8 @@ export interface TlsStatus {
   readonly certificates: readonly UsedCertificate[]
   /** The names that several trusted CAs share. */
   readonly sharedCaNames: readonly string[]
+  /** Whether only certificates with certain names or hosts are accepted. */
+  readonly restrictsNames: boolean
   /** Whether the files on disk are unusable, so that earlier ones are in use. */
   readonly hasFailed: boolean
 }
@@ -96,7 +98,9 @@ export class RenewedFiles {
   get status(): TlsStatus {
     void this.refresh()
     const { certificates, sharedNames: sharedCaNames } = this.current()
-    return { certificates, sharedCaNames, hasFailed: this.#hasFailed }
+    const { allowedNames = [], allowedHosts = [] } = this.#settings
+    const restrictsNames = allowedNames.length + allowedHosts.length > 0
+    return { certificates, sharedCaNames, restrictsNames, hasFailed: this.#hasFailed }
   }
 
   /** Resolves once every earlier change of the files is in use, or the check is overdue. */

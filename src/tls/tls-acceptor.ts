@@ -13,6 +13,7 @@ import type { Logger } from '../base/ports.ts'
 import {
   addressProblem,
   hostsIn,
+  namesHost,
   plainAddress,
   SYSTEM_LOOKUP,
   type NameLookup,
@@ -59,6 +60,10 @@ interface Handshake {
   readonly deadline: NodeJS.Timeout
   isStarted: boolean
 }
+
+const NO_HOST =
+  "the certificate names no host, so it may be an application's; if it is a member's, name it in " +
+  '--peer-cert-allowed-cn'
 
 export class TlsAcceptor {
   readonly #options: TlsAcceptorOptions
@@ -167,7 +172,9 @@ export class TlsAcceptor {
   #onHandshakeDone(secured: TLSSocket): void {
     const { settings, lookup = SYSTEM_LOOKUP } = this.#options
     const certificate = secured.getPeerX509Certificate()
-    const refusal = refusalOf(certificate, settings, this.#files.current().revoked)
+    const refusal =
+      refusalOf(certificate, settings, this.#files.current().revoked) ??
+      (settings.needsHost && certificate && !namesHost(certificate) ? NO_HOST : undefined)
     if (refusal !== undefined) {
       this.#reject(secured, refusal)
       return

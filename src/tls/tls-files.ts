@@ -6,6 +6,7 @@
 import { constants, createHash, X509Certificate, type KeyObject } from 'node:crypto'
 import type { SecureContext } from 'node:tls'
 import { reasonOf } from '../base/reason.ts'
+import { namesHost } from './address-check.ts'
 import { privateKeysIn } from './key-file.ts'
 import { nodeTls } from './node-tls.ts'
 import { pemBlocks } from './pem.ts'
@@ -29,6 +30,7 @@ export interface UsedCertificate {
   readonly serial: string
   readonly validFromMs: number
   readonly validToMs: number
+  readonly hasHost: boolean
 }
 
 export interface TlsMaterial extends Omit<TrustLists, 'lists'> {
@@ -201,7 +203,8 @@ function keysIn(path: string, readFile: ReadFile): readonly KeyObject[] {
 function described(certificate: X509Certificate, role: UsedCertificate['role']): UsedCertificate {
   const { subject, serialNumber: serial, validFrom, validTo } = certificate
   const name = /^CN=(.*)$/m.exec(subject)?.[1] ?? ''
-  return { role, name, serial, validFromMs: Date.parse(validFrom), validToMs: Date.parse(validTo) }
+  const [validFromMs, validToMs] = [Date.parse(validFrom), Date.parse(validTo)]
+  return { role, name, serial, validFromMs, validToMs, hasHost: namesHost(certificate) }
 }
 
 function readRevoked(path: string, readFile: ReadFile): ReadonlySet<string> {

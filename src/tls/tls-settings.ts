@@ -15,6 +15,8 @@ export interface TlsSettings {
   readonly allowedHosts?: readonly string[]
   /** A client whose certificate names addresses or hosts must connect from one of them. */
   readonly checksAddress?: boolean
+  /** A client's certificate must name a host. A member's does, and an application's rarely. */
+  readonly needsHost?: boolean
   readonly minVersion: TlsVersion
   readonly maxVersion: TlsVersion
   /** Go's cipher names; empty for all of TLS_CIPHERS. */

@@ -694,13 +694,24 @@ client-transport-security:
       allowedNames: ['a', 'b'],
       checksAddress: false,
     }
-    expect(peerTls).toEqual(expected)
+    expect(peerTls).toEqual({ ...expected, needsHost: false })
     const shown = { certFile: 'other.pem', keyFile: 'other-key.pem' }
     expect(peerDialing).toEqual({
       settings: { ...expected, ...shown },
       isUnchecked: false,
       advertisedHosts: ['127.0.0.1'],
     })
+  })
+
+  test.each([
+    [true, []],
+    [true, ['--peer-skip-client-san-verification']],
+    [true, ['--peer-client-cert-file=cert.pem', '--peer-client-key-file=key.pem']],
+    [false, ['--peer-client-cert-file=other.pem', '--peer-client-key-file=other-key.pem']],
+    [false, ['--peer-cert-allowed-cn=a']],
+  ])("a peer's certificate needs a host (%s) with the flags %j", (needsHost, flags) => {
+    const { peerTls } = run([...peerUrls, ...peerPair, ...flags], {}, files).config
+    expect(peerTls).toMatchObject({ needsHost })
   })
 
   test('a member that listens without TLS may dial with it', () => {

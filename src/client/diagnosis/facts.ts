@@ -104,6 +104,8 @@ export interface MetricFacts {
   readonly hasAutoCompaction?: boolean | undefined
   /** Undefined for etcd, and up to 0.5.0. */
   readonly sharedCaNameCount?: number | undefined
+  /** Its peer port accepts any name from the CA of its clients. */
+  readonly peerPortTrustsClients?: boolean
   /** Undefined unless it is a standby whose follower reports. */
   readonly standbyLagSeconds?: number | undefined
   /** The log's syncs since the server started. */

@@ -37,7 +37,7 @@ export function certificates(facts: ClusterFacts): Verdict[] {
     if (validToMs - nowMs > noticeMs) return []
     return warning(`${subject} expires on ${timeText(validToMs)}.`, advice)
   })
-  return [...tlsReloads(facts), ...problems, ...namesakes(facts), ...gaps]
+  return [...tlsReloads(facts), ...problems, ...namesakes(facts), ...sharedCa(facts), ...gaps]
 }
 
 /** Returns the certificates that the members say they use. A CA file may list retired CAs. */
@@ -71,6 +71,19 @@ function namesakes({ servers, sharedCaNames = [] }: ClusterFacts): Verdict[] {
   if (sharedCaNames.length === 0 || servers.every(({ responds }) => responds)) return []
   const problem = `In --cacert, ${namesakeProblem(sharedCaNames)}.`
   return [warning(problem, `If the servers trust the same file, ${NAMESAKE_REMEDY}.`)]
+}
+
+function sharedCa(facts: ClusterFacts): Verdict[] {
+  const names = facts.servers
+    .filter(({ metrics }) => metrics.ok && metrics.value.peerPortTrustsClients)
+    .map((server) => serverName(facts, server))
+  if (names.length === 0) return []
+  return [
+    warning(
+      `The client and peer ports of ${listed(names)} trust the same CA, so an application whose certificate names its host can act as a member.`,
+      "Give the members their own CA in --peer-trusted-ca-file, or list their certificates' names in --peer-cert-allowed-cn.",
+    ),
+  ]
 }
 
 function timeText(timeMs: number): string {

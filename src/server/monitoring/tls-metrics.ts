@@ -44,4 +44,19 @@ export function registerTlsMetrics(
     'The number of names that several CAs in --trusted-ca-file share.',
     () => statuses().get('client')?.sharedCaNames.length ?? 0,
   )
+  registerGauge(
+    registry,
+    'quorate_tls_peer_port_trusts_clients',
+    "1 if the peer port trusts a CA of the client port, and does not restrict the members' names.",
+    () => Number(trustsClients(statuses())),
+  )
+}
+
+function trustsClients(statuses: ReadonlyMap<string, TlsStatus>): boolean {
+  const casOf = (port: string): string[] =>
+    (statuses.get(port)?.certificates ?? [])
+      .filter(({ role }) => role === 'trusted')
+      .map(({ name, serial }) => `${serial} ${name}`)
+  const isShared = casOf('peer').some((ca) => casOf('client').includes(ca))
+  return isShared && statuses.get('peer')?.restrictsNames === false
 }

@@ -152,9 +152,11 @@ function tlsFlags(files: CertificateFolder, name: string): string[] {
     files.write(`${name}.pem`, cert),
     files.write(`${name}-key.pem`, key),
   ]
-  return ['--', '--peer-'].flatMap((port) => [
+  const flags = ['--', '--peer-'].flatMap((port) => [
     `${port}cert-file=${certFile}`,
     `${port}key-file=${keyFile}`,
     `${port}trusted-ca-file=${files.caFile}`,
   ])
+  // Doctor would otherwise report the shared CA.
+  return [...flags, '--peer-cert-allowed-hostname=localhost']
 }

@@ -61,4 +61,19 @@ it('the commands of docs/tls.md create certificates, start members and serve a c
   run(get.replace('get hello', 'put hello world'))
   expect(run(get)).toBe('hello\nworld\n')
   expect(run(`${health} --silent`)).toBe('{"health":"true","reason":""}')
+
+  const doctor = `${get.replace('get hello', 'doctor')} || true`
+  const version = 'curl --silent --insecure https://10.0.0.1:2380/version'
+  const asPeer = (name: string): string =>
+    run(`${version} --cert ${name}.pem --key ${name}-key.pem || echo refused`)
+  expect(asPeer('n1-peer')).toContain('etcdserver')
+  expect(asPeer('client')).toBe('refused\n')
+  expect(run(doctor)).not.toContain('trust the same CA')
+
+  // With one CA for both ports, only the lack of a host keeps the client out.
+  run('cat ca.pem >> peer-ca.pem')
+  expect(asPeer('n1')).toContain('etcdserver')
+  expect(asPeer('client')).toBe('refused\n')
+  await members[0]!.waitForOutput(/names no host/)
+  expect(run(doctor)).toContain('trust the same CA')
 })
