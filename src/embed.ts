@@ -147,7 +147,7 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
     throw new StartError('ERR_OPTION', 'standbyOf copies the source into a folder: set dataDir')
   }
   const world = new World()
-  const settings = { ...parsed, isInMemory, hasPeerPort, isSilent: isSilent(options) }
+  const settings = { ...parsed, isInMemory, hasPeerPort, hasLogOptions: hasLogOptions(options) }
   const member = new EmbeddedMember(settings, world)
   const members = new Members([member], world, config.autoCompaction)
   await holding(members.start(options.signal))
@@ -220,7 +220,7 @@ function memberSettings(index: number, size: number, options: ClusterOptions): M
     throw new StartError('ERR_OPTION', 'standbyOf needs startServer, once for each member')
   }
   const isInMemory = dataDir === undefined
-  return { ...parsed, isInMemory, hasPeerPort: false, isSilent: isSilent(options) }
+  return { ...parsed, isInMemory, hasPeerPort: false, hasLogOptions: hasLogOptions(options) }
 }
 
 function handleOf(member: EmbeddedMember): Member {
@@ -234,8 +234,8 @@ function handleOf(member: EmbeddedMember): Member {
   }
 }
 
-function isSilent(options: ServerOptions): boolean {
-  return LOG_OPTIONS.every((name) => options[name] === undefined)
+function hasLogOptions(options: ServerOptions): boolean {
+  return LOG_OPTIONS.some((name) => options[name] !== undefined)
 }
 
 /** Keeps the process alive until `work` settles, since the servers' timers and sockets do not. */

@@ -21,6 +21,7 @@ import {
 } from '../src/embed.ts'
 import { parseOptions } from '../src/embed/options.ts'
 import { FLAGS, flagNames } from '../src/config/flags.ts'
+import { captureWarnings } from './client/library/support.ts'
 import { canBlockPool } from './support/storage/blocked-pool.ts'
 import { freePort } from './support/processes/free-port.ts'
 import { PATIENCE_MS } from './support/patience.ts'
@@ -199,6 +200,23 @@ describe('the options', () => {
     const client = clientOf(await newServer({ maxTxnOps: 1 }))
     const txn = client.if('a', 'Create', '==', 0).then(client.put('a').value(1), client.get('b'))
     await expect(txn.commit()).rejects.toThrow('too many operations')
+  })
+
+  test('give their warnings as process warnings if there is no log', async () => {
+    const warnings = captureWarnings()
+    await newServer()
+    await (await startCluster(1)).stop()
+    expect(warnings).toEqual([])
+    await newServer({ bcryptCost: 99 })
+    expect(warnings).toEqual([expect.stringContaining('bcrypt-cost 99')])
+  })
+
+  test('include an audit log', async () => {
+    const auditLog = join(await temporaryDirectory(), 'audit')
+    await clientOf(await newServer({ auditLog }))
+      .role('audited')
+      .create()
+    await expect.poll(() => readFileSync(auditLog, 'utf8')).toContain('audited')
   })
 
   test('produce errors that name the invalid option', async () => {

@@ -24,7 +24,7 @@ export interface MemberSettings {
   readonly isInMemory: boolean
   /** Whether it uses TCP to reach other members, which may run anywhere. */
   readonly hasPeerPort: boolean
-  readonly isSilent: boolean
+  readonly hasLogOptions: boolean
 }
 
 export class EmbeddedMember {
@@ -52,7 +52,10 @@ export class EmbeddedMember {
     this.#world = world
     this.#config = hasPeerPort ? config : { ...config, listenPeerUrls: [] }
     this.#log = openLogOf(settings)
-    for (const warning of settings.warnings) this.#log.logger('server').warn(warning)
+    for (const warning of settings.warnings) {
+      if (settings.hasLogOptions) this.#log.logger('server').warn(warning)
+      else process.emitWarning(warning)
+    }
     this.#disk = isInMemory ? new MemoryDisk(this.#log) : new FolderDisk(config, this.#log)
     this.failed = new Promise((resolve) => (this.#onFailed = resolve))
   }
@@ -210,11 +213,14 @@ export class EmbeddedMember {
   }
 }
 
-function openLogOf({ config, isSilent }: MemberSettings): Log {
+/** By default, only a server with a backup or a source logs: nothing else would show their failure. */
+function openLogOf({ config, hasLogOptions }: MemberSettings): Log {
+  const isSilent = !hasLogOptions && config.backup === undefined && config.standbyOf === undefined
   const opened = openLog({
-    level: isSilent ? 'fatal' : config.logLevel,
+    level: hasLogOptions ? config.logLevel : isSilent ? 'fatal' : 'warn',
     format: config.logFormat,
     outputs: isSilent ? [] : config.logOutputs,
+    auditOutputs: config.auth.auditOutputs,
     rotation: config.logRotation,
     isTerminal: (stream) => process[stream].isTTY,
     noColor: (process.env['NO_COLOR'] ?? '') !== '',
