@@ -7,8 +7,8 @@
 
 import type { AnyKey } from './client/cluster-address.ts'
 import { openClient } from './client/library/client-assembly.ts'
-import { warnOfExtra } from './client/library/option-check.ts'
-import type { ConnectedClient, ConnectOptions, KeyIn, KeyUse } from './client/library/types.ts'
+import { refuseExtra } from './client/library/option-check.ts'
+import type { Client, ConnectOptions } from './client/library/types.ts'
 import { MONOTONIC_CLOCK } from './client/locks/alarm-clock.ts'
 
 export { ClientError, type ClientErrorCode } from './client/client-error.ts'
@@ -32,9 +32,7 @@ export type {
 } from './discovery/client/services.ts'
 
 /** Resolves once a member has answered. The client keeps the process alive until it is closed. */
-export function connect<Use extends KeyUse = KeyUse<AnyKey>>(
-  options: ConnectOptions<KeyIn<Use>> = {},
-): Promise<ConnectedClient> {
-  warnOfExtra('connect', arguments[1])
+export async function connect(options: ConnectOptions<AnyKey> = {}): Promise<Client<AnyKey>> {
+  refuseExtra('connect', arguments[1])
   return openClient(options, MONOTONIC_CLOCK)
 }

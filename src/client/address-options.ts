@@ -8,7 +8,7 @@ import { trustListsOf, type TrustLists } from '../tls/trust-lists.ts'
 import type { CertificateChecks, ClientTlsOptions, ClusterAddress } from './cluster-address.ts'
 import type { Credentials } from './dial-options.ts'
 import type { ClientOptions } from './etcd-client.ts'
-import { checked, checkNames, warnIn } from './library/option-check.ts'
+import { checked, checkNames } from './library/option-check.ts'
 
 const DIAL_TIMEOUT_MS = 2000
 const CALL_TIMEOUT_MS = 5000
@@ -23,7 +23,7 @@ export function optionsOfAddress({ endpoints, user, tls }: ClusterAddress): Clie
     endpoints: endpointList(endpoints ?? '127.0.0.1:2379'),
     flagNames: 'library',
     tls: tls && { credentials: credentialSource(tls), rejectUnauthorized: true },
-    user: user && checked(user, ['name', 'password'], warnIn('user')),
+    user: user && checked(user, ['name', 'password']),
     dialTimeoutMs: DIAL_TIMEOUT_MS,
     callTimeoutMs: CALL_TIMEOUT_MS,
   }
@@ -39,11 +39,9 @@ function endpointList(endpoints: string | readonly string[]): readonly string[] 
 }
 
 function credentialSource(tls: NonNullable<ClusterAddress['tls']>): () => Credentials {
-  let isChecked = false
   const read = (options: ClientTlsOptions): Credentials => {
     // `tls: true` asks for TLS with the defaults.
-    if (!isChecked && (options as unknown) !== true) checkNames(options, TLS_OPTIONS, warnIn('tls'))
-    isChecked = true
+    if ((options as unknown) !== true) checkNames(options, TLS_OPTIONS)
     return credentialsOf(options)
   }
   if (typeof tls === 'function') return () => read(tls())

@@ -3,6 +3,7 @@
  * takes only the pauses, from `RetryPauses`.
  */
 
+import { OutageCauses } from './outage-causes.ts'
 import { ONE_SERVER, RetryPauses, type PauseTiming, type Servers } from './retry-pauses.ts'
 import { isTemporary } from './retry-policy.ts'
 import { sleep } from './signals.ts'
@@ -12,13 +13,14 @@ export interface RetryOptions {
   readonly signal?: AbortSignal | undefined
   /** Defaults to `isTemporary`. `failures` counts the earlier ones in a row. */
   readonly mayRetry?: (error: unknown, failures: number, pauseMs: number) => boolean
-  /** Runs once for each outage, and may throw. */
+  /** Runs once for each outage and for each new cause of it, and may throw. */
   readonly onBreak?: ((error: unknown) => void) | undefined
 }
 
 export class Retries {
   readonly #pauses: RetryPauses
   readonly #options: RetryOptions
+  readonly #causes = new OutageCauses()
 
   constructor(servers: Servers, options: RetryOptions, timing?: Partial<PauseTiming>) {
     this.#pauses = new RetryPauses(servers, timing)
@@ -36,7 +38,8 @@ export class Retries {
     const { failures } = this.#pauses
     const pauseMs = this.#pauses.nextMs()
     if (!mayRetry(error, failures, pauseMs) || signal?.aborted) throw error
-    if (this.#pauses.failures === 1) onBreak?.(error)
+    if (this.#pauses.failures === 1) this.#causes.reset()
+    if (onBreak && this.#causes.isNew(error)) onBreak(error)
     await sleep(pauseMs, signal)
     if (signal?.aborted) throw error
   }

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest'
 
-import { limitedRetries } from '../../src/client/retries.ts'
+import { limitedRetries, Retries } from '../../src/client/retries.ts'
 import { ONE_SERVER, RetryPauses } from '../../src/client/retry-pauses.ts'
 
 afterEach(() => void vi.restoreAllMocks())
@@ -33,4 +33,18 @@ test('limited retries end after their last attempt, however long each lasts', as
   await retries.pauseAfter(error)
   await retries.pauseAfter(error)
   await expect(retries.pauseAfter(error)).rejects.toBe(error)
+})
+
+test('reports each new cause of an outage once, unless the outage is brief', async () => {
+  let nowMs = 0
+  vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
+  const reported: unknown[] = []
+  const onBreak = (error: unknown): void => void reported.push(error)
+  const retries = new Retries({ serverCount: 99 }, { mayRetry: () => true, onBreak })
+  for (const cause of ['stopped', 'no leader']) await retries.pauseAfter(cause)
+  nowMs += 3000
+  for (const cause of ['refused at :1', 'bad CA', 'refused at :2']) await retries.pauseAfter(cause)
+  retries.reset()
+  await retries.pauseAfter('bad CA')
+  expect(reported).toEqual(['stopped', 'refused at :1', 'bad CA', 'bad CA'])
 })

@@ -6,7 +6,7 @@ import { encodeWatchResponse } from '../../src/codec/generated/etcdserverpb.ts'
 import { startCluster, startServer, watchConfig } from '../../src/embed.ts'
 import { base64, JsonClient } from '../console/json-client.ts'
 import { temporaryDirectory } from '../support/storage/storage.ts'
-import { answer, mockMember } from './library/mock-member.ts'
+import { answer, mockMember, refuse } from './library/mock-member.ts'
 import { open, operator } from './library/support.ts'
 
 const schema = z.object({ min: z.coerce.number(), max: z.coerce.number() })
@@ -202,6 +202,46 @@ test('reads a cache file of 0.4.0, and prefers it to older settings', async () =
   await using config = await watchConfig('/c', options)
   await expect.poll(problems).toContain('the cluster has gone back')
   expect(config.value).toEqual({ x: 'new' })
+})
+
+test('never uses the cache of a cluster at other endpoints', async () => {
+  const staging = await setUp({ '/c/x': 'old' })
+  await staging.write({ '/c/x': 'staging' })
+  await (await watchConfig('/c', staging.options)).close()
+  const { cacheFile } = staging.options
+  const { options, problems } = await setUp({ '/c/x': 'production' })
+  const refusing = await mockMember((_, stream) => refuse(stream, { code: 7, message: 'denied' }))
+  const failed = watchConfig('/c', { ...options, endpoints: refusing, cacheFile })
+  await expect(failed).rejects.toThrow()
+  expect(problems()).toContain(
+    `is ignored: it is for the cluster at ${staging.options.endpoints[0]}`,
+  )
+  await using config = await watchConfig('/c', { ...options, cacheFile })
+  expect(config.value).toEqual({ x: 'production' })
+})
+
+test('keeps its cache while one endpoint stays, however that is spelled', async () => {
+  const { server, options } = await setUp({ '/c/x': '1' })
+  const earlier = [...options.endpoints, await mockMember((_, stream) => answer(stream))]
+  await (await watchConfig('/c', { ...options, endpoints: earlier })).close()
+  await server.clear()
+  const endpoints = new URL(options.endpoints[0]!).host
+  await using config = await watchConfig('/c', { ...options, endpoints })
+  expect(config.value).toEqual({ x: '1' })
+})
+
+test('reports a new cause of an outage that lasts', async () => {
+  let cause = 'stopping'
+  const endpoints = await mockMember((method, stream) => {
+    if (method !== 'Watch') return answer(stream)
+    refuse(stream, { code: 14, message: cause })
+  })
+  const onProblem = vi.fn()
+  const problems = (): string => onProblem.mock.calls.join('\n')
+  await using _ = await watchConfig('/c', { endpoints, onProblem })
+  await expect.poll(problems).toContain('stopping')
+  cause = 'distrusted'
+  await expect.poll(problems).toContain('distrusted')
 })
 
 test('merges layers in order, and delivers a write to both as one change', async () => {

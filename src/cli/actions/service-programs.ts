@@ -102,7 +102,7 @@ function listedService(options: ClientOptions, flags: ServiceFlags): ListedServi
   const instance = {
     key: keyOfInstance(service, id, zone),
     fields: async () => {
-      host ||= await localAddress(options, (problem) => report(`${problem}; pass --host`))
+      host ||= await localAddress(options, port, (problem) => report(`${problem}; pass --host`))
       return { host, port, weight, ...tagged }
     },
   }
@@ -144,6 +144,8 @@ function checkOf({ check, checkCommand }: ServiceFlags): HealthCheck | undefined
   if (check !== undefined && checkCommand !== undefined) {
     throw new UsageError('--check and --check-command cannot be used together')
   }
+  // An unset variable must not make every check pass.
+  if (checkCommand?.trim() === '') throw new UsageError('--check-command is empty')
   if (checkCommand !== undefined) return checkOfCommand(checkCommand)
   return check === undefined ? undefined : checkOfUrl(check)
 }

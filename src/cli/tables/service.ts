@@ -38,7 +38,7 @@ const INSTANCE_FLAGS: readonly FlagSpec[] = [
   },
   {
     syntax: '--host <address>',
-    help: 'address that clients connect to (default: this machine, as the server sees it)',
+    help: 'address that clients connect to (default: this machine, as the cluster sees it)',
   },
   {
     syntax: '--id <text>',

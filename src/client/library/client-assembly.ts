@@ -12,7 +12,6 @@ import { ClientLeases } from './client-leases.ts'
 import { ClientLocks } from './client-locks.ts'
 import { entryOptions } from './entry-options.ts'
 import { namespaceCalls } from './namespace-calls.ts'
-import { refuse } from './option-check.ts'
 import { rawServices } from './raw-services.ts'
 import { Requests } from './requests.ts'
 import type { Client, ConnectOptions } from './types.ts'
@@ -27,7 +26,7 @@ export async function openClient(
   given: ConnectOptions<AnyKey>,
   clock: AlarmClock,
 ): Promise<Client<AnyKey>> {
-  const { options, connection: address, names } = entryOptions(given, ['signal'], refuse)
+  const { options, connection: address, names } = entryOptions(given, ['signal'])
   const { timeoutMs = DEFAULT_TIMEOUT_MS, onProblem = (text) => process.emitWarning(text) } =
     options
   const lookupTimeoutMs = Math.max(timeoutMs, address.dialTimeoutMs)

@@ -5,7 +5,7 @@ import { KeptLease, type KeptLeaseParts } from '../locks/kept-lease.ts'
 import { onAbort } from '../signals.ts'
 import { hasClientCode, unknownOutcome } from './failures.ts'
 import { wholeNumber } from './messages.ts'
-import { checked, warnIn, warningOfExtras } from './option-check.ts'
+import { checked, refusingExtras } from './option-check.ts'
 import type { Requests } from './requests.ts'
 import type { AbortOptions, HeldLease, LeaseOptions } from './types.ts'
 
@@ -42,12 +42,12 @@ export class ClientLeases {
     // The user takes an aborted lease for gone, and may never revoke it.
     onAbort(lease.signal, () => lease.abandon('the lease was lost'))
     const revoke = async (given?: AbortOptions): Promise<void> =>
-      this.#revoke(lease, checked(given, ['signal'], warnIn('revoke')))
+      this.#revoke(lease, checked(given, ['signal']))
     return {
       id: lease.id,
       signal: lease.signal,
       abandon: () => lease.abandon('the lease was abandoned'),
-      ...warningOfExtras({ revoke }),
+      ...refusingExtras({ revoke }),
       // A lease that cannot be revoked expires.
       [Symbol.asyncDispose]: () => this.#revoke(lease).catch(() => undefined),
     }

@@ -7,7 +7,7 @@ import { LONGEST_TIMER_MS } from '../locks/alarm-clock.ts'
 import { keyOf } from './key-text.ts'
 import { wholeNumber } from './messages.ts'
 import { Namespace } from './namespace.ts'
-import { checked, type Objection } from './option-check.ts'
+import { checked } from './option-check.ts'
 
 const SHARED = ['endpoints', 'user', 'tls', 'namespace', 'timeoutMs', 'onProblem']
 
@@ -18,24 +18,19 @@ export interface EntryOptions<Options> {
   readonly names: Namespace
 }
 
-/** `own` names the other options of the entry point. An invalid namespace always throws. */
+/** `own` names the other options of the entry point. */
 export function entryOptions<Options extends SharedOptions<AnyKey>>(
   given: Options,
   own: readonly string[],
-  object: Objection,
 ): EntryOptions<Options> {
-  const options = checked(given, [...SHARED, ...own], object)
+  const options = checked(given, [...SHARED, ...own])
   const { namespace, timeoutMs } = options
   const names = new Namespace(keyOf(namespace ?? '', 'the option "namespace"'))
   const address = optionsOfAddress(options)
-  if (address.endpoints.length === 0)
-    object(new TypeError('the option "endpoints" names no server'))
-  let { callTimeoutMs } = address
-  try {
-    if (timeoutMs !== undefined)
-      callTimeoutMs = wholeNumber('timeoutMs', timeoutMs, 1, LONGEST_TIMER_MS)
-  } catch (error) {
-    object(error as Error)
-  }
+  if (address.endpoints.length === 0) throw new TypeError('the option "endpoints" names no server')
+  const callTimeoutMs =
+    timeoutMs === undefined
+      ? address.callTimeoutMs
+      : wholeNumber('timeoutMs', timeoutMs, 1, LONGEST_TIMER_MS)
   return { options, names, connection: { ...address, callTimeoutMs } }
 }

@@ -25,10 +25,9 @@ export function keyOf(given: AnyKey, subject = 'a key'): Key {
 function bytesOfCharacter(character: string): string {
   const byte = character.charCodeAt(0) - ESCAPE
   if (byte >= 0x80 && byte <= 0xff) return String.fromCharCode(byte)
-  if (LONE_SURROGATE.test(character)) {
-    const half = JSON.stringify(character)
-    process.emitWarning(`a key contains half a character, ${half}, which is replaced with U+FFFD`)
-  }
+  // UTF-8 would turn every such half into U+FFFD, and so merge different keys.
+  if (LONE_SURROGATE.test(character))
+    throw new TypeError(`a key contains half a character, ${JSON.stringify(character)}`)
   return keyFromText(character)
 }
 

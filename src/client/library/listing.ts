@@ -21,7 +21,7 @@ export async function list(
 ): Promise<KeyListing> {
   const { revision: wanted = 0, limit, keysOnly, descending, signal } = options
   const range = requests.names.slice(prefix, options)
-  warnOfOpenEnd(options)
+  refuseOpenEnd(options)
   const order = orderOf(options)
   wholeNumber('revision', wanted, 0)
   if (limit !== undefined) wholeNumber('limit', limit, 1)
@@ -78,12 +78,12 @@ export async function ls(
 }
 
 /**
- * etcd's own API reads these two ends as "no end" or "one key". Here they are keys like any other.
+ * etcd's own API reads these two ends as "no end" or "one key". Here they would end every list early.
  */
-function warnOfOpenEnd({ to }: ListOptions<AnyKey>): void {
+function refuseOpenEnd({ to }: ListOptions<AnyKey>): void {
   if (to === undefined || keyOf(to) > ZERO_KEY) return
   const end = JSON.stringify(keyOf(to))
-  process.emitWarning(`to: ${end} does not mean "no end"; leave it out to list up to the last key`)
+  throw new RangeError(`to: ${end} does not mean "no end"; leave it out to list up to the last key`)
 }
 
 function orderOf({

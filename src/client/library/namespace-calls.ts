@@ -8,7 +8,7 @@ import type { ClientLocks } from './client-locks.ts'
 import { keyCalls } from './key-calls.ts'
 import { asText } from './key-text.ts'
 import { Namespace } from './namespace.ts'
-import { checked, warningOfExtras } from './option-check.ts'
+import { checked, refusingExtras } from './option-check.ts'
 import { Requests } from './requests.ts'
 import type { ClientNamespace } from './types.ts'
 
@@ -31,7 +31,7 @@ export function namespaceCalls(requests: Requests, parts: SharedParts): ClientNa
   const { leases, locks, clock, onProblem } = parts
   const db = { ...keyCalls(requests), ...watchCalls(requests, clock, onProblem) }
   const lock = (name: AnyKey) => ({ names, name: asText(name, "a lock's name") })
-  return warningOfExtras<ClientNamespace<AnyKey>>({
+  return refusingExtras<ClientNamespace<AnyKey>>({
     get: async (key, options) => db.get(key, checked(options, READ)),
     list: async (prefix, options) => db.list(prefix, checked(options, LIST)),
     ls: async (prefix, options) => db.ls(prefix, checked(options, READ)),

@@ -10,35 +10,23 @@ const CALLBACKS = ['onProblem', 'onChange']
 /** These have no fields of their own, so they would pass for empty options. */
 const NOT_OPTIONS = [AbortSignal, Map, Promise, URL]
 
-/** Receives an option that is not understood. If it returns, the option is left out. */
-export type Objection = (error: Error) => void
-
 type Call = (...given: unknown[]) => unknown
 
-export const refuse: Objection = (error) => {
-  throw error
-}
-
-/** For the places where a release has accepted any option. */
-export function warnIn(place: string): Objection {
-  return ({ message }) => process.emitWarning(`${place} ignores an option: ${message}`)
-}
-
 /**
- * Warns if the argument after a call's last parameter looks like options. The index or the array
+ * Throws if the argument after a call's last parameter looks like options. The index or the array
  * that `map` passes to a callback does not.
  */
-export function warnOfExtra(call: string, extra: unknown): void {
+export function refuseExtra(call: string, extra: unknown): void {
   if (Object.prototype.toString.call(extra) !== '[object Object]') return
-  process.emitWarning(`${call} ignores an extra argument, and the options in it`)
+  throw new TypeError(`${call} has an argument too many; pass all options in one object`)
 }
 
-/** Adds `warnOfExtra` to each call. A parameter with a default would count as an extra one. */
-export function warningOfExtras<Calls extends object>(calls: Calls): Calls {
+/** Adds `refuseExtra` to each call. A parameter with a default would count as an extra one. */
+export function refusingExtras<Calls extends object>(calls: Calls): Calls {
   const entries = Object.entries(calls).map(([name, call]: [string, Call]): [string, Call] => [
     name,
     (...given) => {
-      warnOfExtra(name, given[call.length])
+      refuseExtra(name, given[call.length])
       return call(...given)
     },
   ])
@@ -49,33 +37,28 @@ export function warningOfExtras<Calls extends object>(calls: Calls): Calls {
 export function checked<Options extends object>(
   options: Options | undefined,
   names: readonly string[],
-  object = refuse,
 ): Options {
   const copy: Record<string, unknown> = {}
   if (options === undefined) return copy as Options
-  checkNames(options, names, object)
+  checkNames(options, names)
   for (const name of names) {
     const value = options[name as keyof Options]
-    try {
-      if (value !== undefined) copy[name] = optionOf(name, value, options)
-    } catch (error) {
-      object(error as Error)
-    }
+    if (value !== undefined) copy[name] = optionOf(name, value, options)
   }
   return copy as Options
 }
 
-export function checkNames(options: object, names: readonly string[], object: Objection): void {
+export function checkNames(options: object, names: readonly string[]): void {
   const problem = (text: string) => new TypeError(`${text}; the options are ${names.join(', ')}`)
   if (options === null) throw problem('pass options as an object, or leave them out')
-  if (typeof options !== 'object') return object(problem('pass options as an object'))
+  if (typeof options !== 'object') throw problem('pass options as an object')
   const kind = NOT_OPTIONS.find((one) => options instanceof one)
-  if (kind) warnIn('the client')(problem(`pass a plain object instead of the ${kind.name}`))
+  if (kind) throw problem(`pass a plain object instead of the ${kind.name}`)
   // A lock or a lease has a `signal`, so it type-checks as the options.
   if (names.includes('lock') && 'token' in options) throw new TypeError('pass a lock as { lock }')
   if (names.includes('lease') && 'id' in options) throw new TypeError('pass a lease as { lease }')
   for (const name of Object.keys(options)) {
-    if (!names.includes(name)) object(problem(`there is no option "${name}"`))
+    if (!names.includes(name)) throw problem(`there is no option "${name}"`)
   }
 }
 

@@ -15,7 +15,7 @@ import { clientErrorOf } from './failures.ts'
 import { keyOf, decodeKey } from './key-text.ts'
 import { storedKeyOf } from './messages.ts'
 import { Namespace } from './namespace.ts'
-import { checked, warningOfExtras } from './option-check.ts'
+import { checked, refusingExtras } from './option-check.ts'
 import { checkEnum, deriveTargets } from './raw-enums.ts'
 import type { Requests } from './requests.ts'
 import type { AbortOptions, RawServices } from './types.ts'
@@ -29,7 +29,7 @@ interface RawMethod extends ClientMethod {
 
 export function rawServices(requests: Requests): RawServices {
   const stub = (service: Readonly<Record<string, RawMethod>>) =>
-    warningOfExtras(mapFields(service, (method) => bind(requests, method))) as never
+    refusingExtras(mapFields(service, (method) => bind(requests, method))) as never
   return {
     kv: stub(pb.KVService),
     lease: stub(pb.LeaseService),

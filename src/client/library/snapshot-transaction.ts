@@ -4,13 +4,13 @@ import type { AnyKey } from '../cluster-address.ts'
 import { hasClientCode } from './failures.ts'
 import { asText } from './key-text.ts'
 import { firstKeyOf, leaseIdOf, LeaseReference, valueBytes } from './messages.ts'
-import { checked, warningOfExtras } from './option-check.ts'
+import { checked, refusingExtras } from './option-check.ts'
 import type { Requests } from './requests.ts'
 import type { PutOptions, StoredKey, Transaction, TransactionScope, TxnStep } from './types.ts'
 
 export class SnapshotTransaction {
   /** They need no `this`, so the work may destructure them. */
-  readonly calls = warningOfExtras<TransactionScope<AnyKey>>({
+  readonly calls = refusingExtras<TransactionScope<AnyKey>>({
     get: async (key, options?: never) => this.#get(asText(key), options),
     put: (key, value, options) => this.#put(asText(key), value, options),
     delete: (key, options?: never) => this.#delete(asText(key), options),

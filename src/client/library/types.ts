@@ -261,50 +261,6 @@ export interface Client<Key = string> extends ClientNamespace<Key> {
   [Symbol.asyncDispose](): Promise<void>
 }
 
-/**
- * A key parameter that takes bytes in a call, but is text in a type derived from the function.
- *
- *     get<Use extends KeyUse = KeyUse<AnyKey>>(key: KeyIn<Use>)
- *
- * A call gets the default of `Use`. `Parameters<typeof get>` and `const wrapper: typeof get` get
- * its constraint; overloads would serve only the first. The index acts as `NoInfer` before
- * TypeScript 5.4.
- */
-export type KeyIn<Use extends KeyUse> = Parameters<[Use][Use extends unknown ? 0 : never]>[0]
-
-/** It is a function so that `KeyUse<AnyKey>` extends `KeyUse<string>`. */
-export type KeyUse<Key = string> = (key: Key) => void
-
-/** A `Client<AnyKey>`, except that a type derived from one of its calls has text keys. */
-export interface ConnectedClient extends Omit<Client<AnyKey>, keyof KeyedCalls>, KeyedCalls {
-  transact<Result, Use extends KeyUse = KeyUse<AnyKey>>(
-    work: TransactionWork<Result, KeyIn<Use>>,
-    options?: WriteOptions<KeyIn<Use>>,
-  ): Promise<Result>
-  withLock<Result, Use extends KeyUse = KeyUse<AnyKey>>(
-    name: KeyIn<Use>,
-    work: LockedWork<Result>,
-    options?: LockOptions,
-  ): Promise<Result>
-  whileLeader<Result, Use extends KeyUse = KeyUse<AnyKey>>(
-    name: KeyIn<Use>,
-    work: LockedWork<Result>,
-    options?: LockOptions,
-  ): Promise<Result>
-}
-
-/** A mapped type would lose the `Result` of the calls that run work. */
-type KeyedCalls = {
-  [
-    Name in keyof Omit<
-      ClientNamespace,
-      'transact' | 'withLock' | 'whileLeader' | 'lease' | 'namespace'
-    >
-  ]: <Use extends KeyUse = KeyUse<AnyKey>>(
-    ...parameters: Parameters<ClientNamespace<KeyIn<Use>>[Name]>
-  ) => ReturnType<ClientNamespace[Name]>
-}
-
 /** etcd's gRPC services. Their keys are whole, without regard to a namespace. */
 export interface RawServices {
   readonly kv: RawStub<typeof pb.KVService>

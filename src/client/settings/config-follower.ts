@@ -10,11 +10,12 @@ import { EtcdClient } from '../etcd-client.ts'
 import { wirePrefix } from '../key-pages.ts'
 import type { EntryOptions } from '../library/entry-options.ts'
 import { decodeKey } from '../library/key-text.ts'
+import { OutageCauses } from '../outage-causes.ts'
 import { ONE_SERVER, RetryPauses } from '../retry-pauses.ts'
 import { isTemporary } from '../retry-policy.ts'
 import { cancelReasonOf, watchOnce } from '../watch.ts'
 import { checkedConfig, type CheckedConfig } from './checked-config.ts'
-import { readCache, writeCache } from './config-cache.ts'
+import { readCache, writeCache, type CacheOrigin } from './config-cache.ts'
 import type { ConfigOptions } from './config-types.ts'
 import { fingerprintOf, SetbackGuard } from './setback-guard.ts'
 
@@ -26,6 +27,7 @@ export class ConfigFollower<Value> {
   readonly #folders: readonly Key[]
   /** Names the folders in reports and in the cache file. */
   readonly #label: string
+  readonly #origin: CacheOrigin
   readonly #options: ConfigOptions<Value, AnyKey>
   readonly #client: EtcdClient
   readonly #guard: SetbackGuard
@@ -35,7 +37,7 @@ export class ConfigFollower<Value> {
   /** Both count since a watch last worked. A read does not reset them: the watch may fail again. */
   readonly #pauses = new RetryPauses(ONE_SERVER)
   #cancellations = 0
-  #isInOutage = false
+  readonly #causes = new OutageCauses()
 
   constructor(
     folders: readonly string[],
@@ -43,6 +45,7 @@ export class ConfigFollower<Value> {
   ) {
     this.#folders = folders.map((folder) => names.key(folder))
     this.#label = this.#folders.map(decodeKey).join(' + ')
+    this.#origin = { folder: this.#label, endpoints: connection.endpoints }
     this.#options = options
     this.#client = new EtcdClient(connection)
     this.#guard = new SetbackGuard(this.#client, this.#folders)
@@ -72,8 +75,7 @@ export class ConfigFollower<Value> {
         if (signal.aborted) return
         // One attempt proves little: this process may have been held up.
         const isOverdue = deadline.aborted && this.#pauses.failures > 0
-        await this.#fail(error, !isTemporary(error) || isOverdue, !this.#isInOutage)
-        this.#isInOutage = true
+        await this.#fail(error, !isTemporary(error) || isOverdue, this.#causes.isNew(error))
       }
       if (this.#pauses.isSteady) this.#resetBackoff()
       await sleep(this.#pauses.nextMs(), signal)
@@ -93,7 +95,7 @@ export class ConfigFollower<Value> {
     const watches = ranges.map((range) => ({ ...range, startRevision }))
     const updates = cache.follow({
       answers: watchOnce(this.#client, watches, { signal: this.#stop.signal }),
-      onWatching: () => (this.#isInOutage = false),
+      onWatching: () => this.#causes.reset(),
       onCancel: (response) => {
         // A single cancellation is routine: a compaction, or an expired login.
         if (++this.#cancellations !== 2) return
@@ -150,7 +152,7 @@ export class ConfigFollower<Value> {
   async #keep(config: CheckedConfig<Value>): Promise<void> {
     const { cacheFile } = this.#options
     if (cacheFile !== undefined) {
-      await writeCache(cacheFile, this.#label, config).catch((error) => this.#report(error))
+      await writeCache(cacheFile, this.#origin, config).catch((error) => this.#report(error))
     }
     this.current = config
   }
@@ -186,7 +188,7 @@ export class ConfigFollower<Value> {
   async #cached(): Promise<CheckedConfig<Value> | undefined> {
     const { cacheFile, schema } = this.#options
     if (cacheFile === undefined) return undefined
-    const state = await readCache(cacheFile, this.#label)
+    const state = await readCache(cacheFile, this.#origin)
     return state && checkedConfig(state, schema)
   }
 

@@ -25,7 +25,7 @@ export interface ConfigOptions<Value, Key = string> extends SharedOptions<Key> {
   /** Called once for each revision that changes the folder; not for the first value. */
   readonly onChange?: ((value: Value, previous: Value) => void) | undefined
   /**
-   * Called for a rejected or suspect state, and once for each outage. Defaults to a process
+   * Called for a rejected or suspect state, and for each cause of an outage. Defaults to a process
    * warning.
    */
   readonly onProblem?: ((reason: string) => void) | undefined

@@ -3,8 +3,7 @@
 import type { AnyKey } from '../cluster-address.ts'
 import { entryOptions } from '../library/entry-options.ts'
 import { asText } from '../library/key-text.ts'
-import { warnIn, warnOfExtra } from '../library/option-check.ts'
-import type { KeyIn, KeyUse } from '../library/types.ts'
+import { refuseExtra } from '../library/option-check.ts'
 import { ConfigFollower } from './config-follower.ts'
 import type { ConfigOptions, WatchedConfig } from './config-types.ts'
 
@@ -13,15 +12,12 @@ import type { ConfigOptions, WatchedConfig } from './config-types.ts'
  * follows the folder until it is closed, through any outage. Several folders are merged at one
  * revision, and a later one overrides the earlier ones.
  */
-export async function watchConfig<
-  Value = Record<string, unknown>,
-  Use extends KeyUse = KeyUse<AnyKey>,
->(
-  prefix: KeyIn<Use> | readonly KeyIn<Use>[],
-  options: ConfigOptions<Value, KeyIn<Use>> = {},
+export async function watchConfig<Value = Record<string, unknown>>(
+  prefix: AnyKey | readonly AnyKey[],
+  options: ConfigOptions<Value, AnyKey> = {},
 ): Promise<WatchedConfig<Value>> {
-  warnOfExtra('watchConfig', arguments[2])
-  const entry = entryOptions(options, ['schema', 'cacheFile', 'onChange'], warnIn('watchConfig'))
+  refuseExtra('watchConfig', arguments[2])
+  const entry = entryOptions(options, ['schema', 'cacheFile', 'onChange'])
   const prefixes = [prefix].flat().map((one) => asText(one, 'a folder'))
   if (prefixes.length === 0) throw new TypeError('watchConfig needs at least one folder')
   const folders = prefixes.map((one) => (one === '' || one.endsWith('/') ? one : `${one}/`))

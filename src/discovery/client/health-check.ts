@@ -108,7 +108,7 @@ function checkHttp(url: URL, signal: AbortSignal): Promise<string> {
   })
 }
 
-function checkTcp(host: string, port: number, signal: AbortSignal): Promise<string> {
+export function checkTcp(host: string, port: number, signal: AbortSignal): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port, signal }, () => {
       socket.destroy()

@@ -10,8 +10,8 @@ import { EtcdClient } from '../../client/etcd-client.ts'
 import { entryOptions, type EntryOptions } from '../../client/library/entry-options.ts'
 import { clientErrorOf } from '../../client/library/failures.ts'
 import { wholeNumber } from '../../client/library/messages.ts'
-import { refuse, switchOf, warnIn, warnOfExtra } from '../../client/library/option-check.ts'
-import type { KeyIn, KeyUse } from '../../client/library/types.ts'
+import { refuseExtra, switchOf } from '../../client/library/option-check.ts'
+import { OutageCauses } from '../../client/outage-causes.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import { ONE_SERVER, RetryPauses } from '../../client/retry-pauses.ts'
 import { LONGEST_TIMER_MS } from '../../client/locks/alarm-clock.ts'
@@ -42,7 +42,7 @@ export interface ServiceRegistration<Key = string> extends ServiceConnection<Key
   readonly port: number
   /**
    * The address that clients connect to. Defaults to the local address that reaches the cluster,
-   * with a warning if that is a loopback address.
+   * or to the one that a member on this machine advertises.
    */
   readonly host?: string | undefined
   /** Unique within the service. Defaults to the host name and port. */
@@ -97,6 +97,7 @@ const CHECK_INTERVAL_MS = 10_000
 const CHECK_TIMEOUT_MIN_MS = 1000
 /** A function gets longer, because it may open connections or query several backends. */
 const FUNCTION_TIMEOUT_MIN_MS = 10_000
+const PORT_MAX = 65_535
 const RETRY_MS = 500
 /** Errors that a retry cannot fix: invalid names and missing permissions. */
 const PERMANENT: ReadonlySet<number> = new Set([STATUS.INVALID_ARGUMENT, STATUS.PERMISSION_DENIED])
@@ -105,13 +106,13 @@ const PERMANENT: ReadonlySet<number> = new Set([STATUS.INVALID_ARGUMENT, STATUS.
  * Lists a program as an instance of a service until it is closed or this process dies. Resolves
  * once it is listed, or after the first check or attempt has failed.
  */
-export async function registerService<Use extends KeyUse = KeyUse<AnyKey>>(
-  given: ServiceRegistration<KeyIn<Use>>,
+export async function registerService(
+  given: ServiceRegistration<AnyKey>,
 ): Promise<RegisteredService> {
-  warnOfExtra('registerService', arguments[1])
+  refuseExtra('registerService', arguments[1])
   const checking = ['check', 'checkInterval', 'checkTimeout']
   const own = ['name', 'zone', 'port', 'host', 'id', 'weight', 'ttl', 'tags', 'meta', ...checking]
-  const { options, connection: client, names } = entryOptions(given, own, warnIn('registerService'))
+  const { options, connection: client, names } = entryOptions(given, own)
   const { name: service, port, weight, ttl = 15, zone = DEFAULT_ZONE } = options
   const id = options.id ?? `${hostname()}-${port}`
   let { host } = options
@@ -119,23 +120,25 @@ export async function registerService<Use extends KeyUse = KeyUse<AnyKey>>(
     throw new Error(`"${host}" is not an address or a host name`)
   if (options.checkTimeout !== undefined)
     wholeNumber('checkTimeout', options.checkTimeout, 1, LONGEST_TIMER_MS)
+  if (options.checkInterval !== undefined)
+    wholeNumber('checkInterval', options.checkInterval, 1, LONGEST_TIMER_MS)
+  wholeNumber('port', Number(port), 0, PORT_MAX)
   const tagged = checkedTags(options)
+  const { onProblem = (text) => process.emitWarning(`${service}/${id} has a problem: ${text}`) } =
+    options
   const warn = options.onProblem ?? ((text: string) => process.emitWarning(text))
   const instance = {
     key: keyOfInstance(service, id, zone),
     fields: async () => {
-      host ??= await localAddress(client, (problem) =>
+      host ??= await localAddress(client, port, (problem) =>
         warn(`${service}/${id} ${problem}; set the option "host"`),
       )
       return { host, port, weight, ...tagged }
     },
   }
-  const events = {
-    onListed: () => undefined,
-    onProblem: (reason: string) => options.onProblem?.(reason),
-  }
+  const events = { onListed: () => undefined, onProblem }
   const registration = new Registration(new EtcdClient(client), instance, ttl, events, { names })
-  const monitor = await begin(registration, options)
+  const monitor = await begin(registration, { ...options, onProblem })
   const close = async (): Promise<void> => {
     monitor?.stop()
     await registration.close()
@@ -184,10 +187,8 @@ function checkOfFunction(check: () => void | Promise<void>): HealthCheck {
  * That outlasts the instance's restarts. Without `force`, it throws `ERR_REFUSED` for the last
  * healthy instance, and for one that is not registered.
  */
-export async function disableService<Use extends KeyUse = KeyUse<AnyKey>>(
-  given: DisableOptions<KeyIn<Use>>,
-): Promise<void> {
-  const entry = entryOptions(given, ['name', 'id', 'zone', 'reason', 'force', 'forMs'], refuse)
+export async function disableService(given: DisableOptions<AnyKey>): Promise<void> {
+  const entry = entryOptions(given, ['name', 'id', 'zone', 'reason', 'force', 'forMs'])
   const { reason = '', force, forMs } = entry.options
   const disabling = {
     by: operatorName(entry.connection),
@@ -201,10 +202,8 @@ export async function disableService<Use extends KeyUse = KeyUse<AnyKey>>(
 }
 
 /** Puts an instance back into rotation. Resolves with whether it was disabled. */
-export async function enableService<Use extends KeyUse = KeyUse<AnyKey>>(
-  given: InstanceOptions<KeyIn<Use>>,
-): Promise<boolean> {
-  const entry = entryOptions(given, ['name', 'id', 'zone'], refuse)
+export async function enableService(given: InstanceOptions<AnyKey>): Promise<boolean> {
+  const entry = entryOptions(given, ['name', 'id', 'zone'])
   return withRotation(entry, (rotation) => rotation.enable())
 }
 
@@ -229,13 +228,11 @@ async function withRotation<Result>(
  * Yields the instances of a service now and after each change. Reconnects automatically, and throws
  * if permission is denied. Leave the loop with `break`.
  */
-export function watchService<Use extends KeyUse = KeyUse<AnyKey>>(
-  options: ServiceQuery<KeyIn<Use>>,
+export function watchService(
+  options: ServiceQuery<AnyKey>,
 ): AsyncGenerator<readonly ServiceInstance[], void> {
-  warnOfExtra('watchService', arguments[1])
-  return instanceLists(
-    entryOptions(options, ['name', 'zone', 'datacenter', 'tags', 'meta'], warnIn('watchService')),
-  )
+  refuseExtra('watchService', arguments[1])
+  return instanceLists(entryOptions(options, ['name', 'zone', 'datacenter', 'tags', 'meta']))
 }
 
 async function* instanceLists(
@@ -243,6 +240,8 @@ async function* instanceLists(
 ): ReturnType<typeof watchService> {
   const { options, connection, names } = entry
   const { name: service, zone = DEFAULT_ZONE, datacenter } = options
+  const { onProblem = (text) => process.emitWarning(text) } = options
+  const causes = new OutageCauses()
   const isWanted = havingTags(checkedTags(options))
   const client = new EtcdClient(connection)
   const read = readerIn(client.kv, names)
@@ -265,8 +264,9 @@ async function* instanceLists(
       } catch (error) {
         if (error instanceof CallError && PERMANENT.has(error.code)) throw error
         if (error instanceof UnknownDatacenterError) throw error
-        if (pauses.failures === 0)
-          options.onProblem?.(`the watch of ${service} was interrupted: ${reasonOf(error)}`)
+        if (pauses.failures === 0) causes.reset()
+        if (causes.isNew(error))
+          onProblem(`the watch of ${service} was interrupted: ${reasonOf(error)}`)
         // A member that is short of memory would refuse a new connection too.
         if (!isRefusal(error, 'short-of-memory')) await client.close()
         await elapse(pauses.nextMs())

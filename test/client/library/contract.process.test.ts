@@ -106,15 +106,13 @@ for (const { name, needs, start } of SERVERS) {
       expect([bare.count, value]).toMatchObject([69, { key: '/list/150', value: '' }])
     })
 
-    test.each(['', '\0', Buffer.of(0)])('warns that a list to %j has no open end', async (to) => {
+    test.each(['', '\0', Buffer.of(0)])('refuses %j as the open end of a list', async (to) => {
       const db = await open({ endpoints })
-      const warnings = captureWarnings()
       await db.put('/open/b', '')
       for (const scope of [db, db.namespace('/open/')]) {
-        expect(await keysOf(scope, '', { from: '/', to })).toEqual([])
+        await expect(scope.list('', { from: '/', to })).rejects.toThrow('does not mean "no end"')
         expect(await keysOf(scope, '', { after: to, descending: true })).toEqual([])
       }
-      expect(warnings).toEqual(Array(2).fill(expect.stringContaining('does not mean "no end"')))
     })
 
     test('keeps keys, watches and locks inside its namespace', async () => {
@@ -165,54 +163,48 @@ for (const { name, needs, start } of SERVERS) {
       expect(warnings).toEqual([])
     })
 
-    test('warns of an option that a release has accepted and ignored', async () => {
-      const warnings = captureWarnings()
-      const odd = { endpoints, namespce: 'a', timeoutMs: PATIENCE_MS, onProblem: () => undefined }
-      await using _config = await watchConfig('/odd', odd)
-      await using _service = await registerService({ ...odd, name: 'odd', port: 1 })
-      const nested = { user: { username: 'a' }, tls: { rootCertificate: '' }, timeoutMs: '5' }
-      watchService({ endpoints, name: 'odd', ...(nested as object) })
+    test('refuses an unknown or invalid option in every call', async () => {
       const db = await open({ endpoints })
-      await (await db.lease({ ttl })).revoke({ deadline: 1 } as never)
-      await db.get('\ud83d', AbortSignal.abort() as never)
-      expect(warnings).toEqual([
-        'watchConfig ignores an option: there is no option "namespce"',
-        'registerService ignores an option: there is no option "namespce"',
-        'tls ignores an option: there is no option "rootCertificate"',
-        'user ignores an option: there is no option "username"',
-        expect.stringContaining('watchService ignores an option: timeoutMs must be an integer'),
-        'revoke ignores an option: there is no option "deadline"',
-        'the client ignores an option: pass a plain object instead of the AbortSignal',
-        'a key contains half a character, "\\ud83d", which is replaced with U+FFFD',
-      ])
+      const lease = await db.lease({ ttl })
+      const odd = { endpoints, namespce: 'a' }
+      const service = { endpoints, name: 'odd', port: 1 }
+      const watching = (more: object) => () => watchService({ endpoints, name: 'odd', ...more })
+      const calls: [() => unknown, string][] = [
+        [() => watchConfig('/odd', odd), 'no option "namespce"'],
+        [() => registerService({ ...odd, ...service }), 'no option "namespce"'],
+        [() => registerService({ ...service, port: 70_000 }), 'port must be an integer'],
+        [() => registerService({ ...service, checkInterval: NaN }), 'checkInterval must be'],
+        [watching({ tls: { rootCertificate: '' } }), 'no option "rootCertificate"'],
+        [watching({ user: { username: 'a' } }), 'no option "username"'],
+        [watching({ timeoutMs: '5' }), 'timeoutMs must be an integer'],
+        [watching({ endpoints: '' }), 'names no server'],
+        [() => lease.revoke({ deadline: 1 } as never), 'no option "deadline"'],
+        [() => db.get('a', AbortSignal.abort() as never), 'instead of the AbortSignal'],
+      ]
+      for (const [call, problem] of calls) await expect(async () => call()).rejects.toThrow(problem)
     })
 
-    test('warns of options in an extra argument, but not of what a callback is passed', async () => {
-      const warnings = captureWarnings()
-      const address = { endpoints, timeoutMs: PATIENCE_MS, onProblem: () => undefined }
-      const withExtra = <Result>(call: (...all: never[]) => Result, ...all: unknown[]): Result =>
-        Reflect.apply(call, undefined, [...all, { namespace: '/extra/' }])
-      await using db = await withExtra(connect, address)
-      await using _config = await withExtra(watchConfig, '/extra', address)
-      const service = { ...address, name: 'extra' }
-      await using _service = await withExtra(registerService, { ...service, port: 1 })
-      withExtra(watchService, service)
+    test('refuses options in an extra argument, but not what a callback is passed', async () => {
+      const expectRefusal = (call: (...all: never[]) => unknown, ...all: unknown[]) =>
+        expect(async () => {
+          await Reflect.apply(call, undefined, [...all, { namespace: '/extra/' }])
+        }).rejects.toThrow('pass all options in one object')
+      const db = await open({ endpoints })
       const { put: write, namespace, raw } = db
-      await withExtra(withExtra(namespace, '/extra/').holder, 'a', {})
-      await withExtra(write, '/extra/a', '', undefined)
-      await withExtra(raw.kv.range, { key: 'a' }, {})
-      await db.transact(({ put: add }) => withExtra(add, '/extra/a', '', {}))
-      const { revoke } = await db.lease({ ttl })
-      await withExtra(revoke, {})
-      const names =
-        'connect watchConfig registerService watchService namespace holder put range put revoke'
-      expect(warnings.splice(0)).toEqual(
-        names.split(' ').map((one) => expect.stringMatching(`^${one} ignores an extra argument`)),
-      )
+      await expectRefusal(connect, { endpoints })
+      await expectRefusal(watchConfig, '/extra', { endpoints })
+      await expectRefusal(registerService, { endpoints, name: 'extra', port: 1 })
+      await expectRefusal(watchService, { endpoints, name: 'extra' })
+      await expectRefusal(namespace, '/extra/')
+      await expectRefusal(namespace('/extra/').holder, 'a', {})
+      await expectRefusal(write, '/extra/a', '', undefined)
+      await expectRefusal(raw.kv.range, { key: 'a' }, {})
+      await db.transact(({ put: add }) => expectRefusal(add, '/extra/a', '', {}))
+      await expectRefusal((await db.lease({ ttl })).revoke, {})
+      expect(await db.get('/extra/a')).toBeUndefined()
       expect(['a', 'b'].map(namespace)).toHaveLength(2)
       await db.transact(({ get }) => Promise.all(['a', 'b'].map(get)))
       await write('/extra/a', '').then(db.close)
-      expect(warnings).toEqual([])
     })
 
     test('lists one level of a folder in a namespace, at one revision', async () => {

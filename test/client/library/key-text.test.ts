@@ -2,7 +2,6 @@ import { strictEqual } from 'node:assert'
 import { expect, test } from 'vitest'
 import { keyFromText, type Key } from '../../../src/base/key.ts'
 import { keyOf, decodeKey } from '../../../src/client/library/key-text.ts'
-import { captureWarnings } from './support.ts'
 
 test('turns overlong, truncated and surrogate sequences into text and back', () => {
   const bytes = [...'\0\x80\x90\xb2\xbf\xc0\xc3\xe0\xed\xf0\xf4\xff']
@@ -19,8 +18,7 @@ test('keeps the text around a binary byte readable', () => {
   expect([decodeKey(key), keyOf(decodeKey(key))]).toEqual([`${text}\udce2${text}`, key])
 })
 
-test('takes half a surrogate pair for a byte if it can be one, and otherwise warns', () => {
-  const warnings = captureWarnings()
-  expect([keyOf('💩'.slice(1)), warnings.length]).toEqual(['\xa9', 0])
-  expect([keyOf('😀'.slice(1)), warnings.length]).toEqual([keyFromText('\ufffd'), 1])
+test('takes half a surrogate pair for a byte if it can be one, and otherwise throws', () => {
+  expect(keyOf('💩'.slice(1))).toBe('\xa9')
+  expect(() => keyOf('😀'.slice(1))).toThrow('half a character')
 })

@@ -123,6 +123,16 @@ test('warns of a loopback address, unless the caller has chosen it', async () =>
   expect(emitWarning).toHaveBeenCalledWith(warning)
 })
 
+test('warns of a refused registration, even without onProblem', async () => {
+  const db = await open({ endpoints: server.endpoints })
+  await db.put('quorate/quotas//skydns/local/skydns/full/', '{"keys":0}')
+  const emitWarning = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  onTestFinished(() => emitWarning.mockRestore())
+  const options = { endpoints: server.endpoints, name: 'full', id: 'a', host: 'h', port: 1 }
+  await using _ = await registerService(options)
+  await expect.poll(() => emitWarning.mock.calls.join()).toMatch(/full\/a has a problem: .*quota/)
+})
+
 test('a watcher does not repeat its list after reconnecting', async () => {
   await using cluster = await startCluster(1)
   const { endpoints } = cluster
@@ -140,8 +150,8 @@ test('a watcher does not repeat its list after reconnecting', async () => {
   const news = ports.next().finally(() => (isTold = true))
   await until('it watches again', async () => {
     const page = await fetch(`${endpoints[0]}/metrics`)
-    // Each registration watches its two keys.
-    return isTold || /^etcd_debugging_mvcc_watcher_total 5$/m.test(await page.text())
+    // Each registration watches its entry, its check result and its mark.
+    return isTold || /^etcd_debugging_mvcc_watcher_total 7$/m.test(await page.text())
   })
   await using _new = await registerService({ endpoints, name: 'web', port: 3 })
   expect((await news).value).toEqual([1, 2, 3])

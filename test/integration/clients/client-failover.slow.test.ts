@@ -118,7 +118,7 @@ describe.concurrent('when the first endpoint is', () => {
       expect(await ports).toEqual([1, 2, 3])
       await watch.waitForOutput(/key\/after\nv/)
       expect(watch.stdout.toString()).toBe('PUT\nkey/before\nv\nPUT\nkey/after\nv\n')
-      expect(watch.stderr).toMatch(/^quorate: the watch was interrupted \(.+\); reconnecting\n$/)
+      expect(watch.stderr).toMatch(/^(quorate: the watch was interrupted \(.+\); reconnecting\n)+$/)
       await until('the second copy', () => has(copied, 'key/after'))
     },
   )
