@@ -105,7 +105,7 @@ export async function measureRestore(target: Target, folder: string): Promise<Re
   const into = ['--data-dir', path.join(server.dataDir, 'data')]
   const { elapsedMs, peakBytes } =
     target.kind === 'quorate'
-      ? await runTool([process.execPath, target.entry, 'restore', file, ...into])
+      ? await runTool([process.execPath, target.entry, 'snapshot', 'restore', file, ...into])
       : await runTool([...restorerOf(target), 'snapshot', 'restore', file, ...into])
   const startMs = performance.now()
   await cluster.launch()

@@ -69,7 +69,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('snapshots', etcd, etcdctl),
 
     const back = join(bed.temporaryDirectory(), 'back')
     const { result, child } = await bed.runQuorate([
-      ...['restore', await save(there)],
+      ...['snapshot', 'restore', await save(there)],
       ...['--data-dir', back],
     ])
     expect(result.code, child.output).toBe(0)

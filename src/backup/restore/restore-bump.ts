@@ -30,7 +30,7 @@ export interface Bump {
 }
 
 /** Covers a week of lost writes at 1,500 a second. */
-const BUMP = 1_000_000_000
+export const BUMP = 1_000_000_000
 /**
  * A read-only repository has no trace of an earlier restore. That cluster wrote less than this, so
  * a bump that grows with the clock stays ahead of it.

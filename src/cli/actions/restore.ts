@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
+import { BUMP } from '../../backup/restore/restore-bump.ts'
 import { openBackupStore } from '../../backup/stores/store-opening.ts'
 import { counted } from '../../base/amounts.ts'
 import type { Logger } from '../../base/ports.ts'
@@ -66,13 +67,17 @@ interface Destination {
 
 const MARK_MISMATCH = '--mark-compacted is required with --bump-revision, and disallowed without it'
 
-/** `snapshot restore` prints nothing on standard output, like etcdutl. */
-export const snapshotRestore: Action = ({ args: [path], flags }: Restore) =>
-  withSnapshotAt(path, storeOptionsOf(flags), (file) =>
-    restoreFile(path, file, flags, process.stderr),
+/** Like etcdutl, `snapshot restore` keeps the revision, and prints nothing on standard output. */
+export const snapshotRestore: Action = async ({ args: [path], flags }: Restore) => {
+  const { bumpRevision = 0, markCompacted = false } = flags
+  if (bumpRevision > 0 !== markCompacted) return fail(MARK_MISMATCH, 2)
+  return withSnapshotAt(path, storeOptionsOf(flags), (file) =>
+    restoreFile(path, file, { ...flags, bumpRevision }, process.stderr),
   )
+}
 
 export const restore: Action = async ({ args: [location], flags }: Restore) => {
+  if (flags.bumpRevision === 0 && flags.markCompacted === true) return fail(MARK_MISMATCH, 2)
   const kind = await kindOfBackup(location)
   if (kind === 'missing') return fail(`cannot restore ${location}: ${MISSING}`, 1)
   if (kind === 'folder') return (flags.empty ? restoreNothing : restorePoint)(location, flags)
@@ -93,8 +98,7 @@ async function restoreFile(
   flags: Flags,
   report: NodeJS.WritableStream,
 ): Promise<number> {
-  const { bumpRevision = 0, markCompacted = false, skipHashCheck = false } = flags
-  if (bumpRevision > 0 !== markCompacted) return fail(MARK_MISMATCH, 2)
+  const { bumpRevision = BUMP, skipHashCheck = false } = flags
   const destination = await destinationOf(flags)
   if (typeof destination === 'string') return fail(destination, 2)
   // A first member must not get the ids that it had as the founder of the former cluster.
@@ -104,13 +108,14 @@ async function restoreFile(
     restoreSnapshot({ ...options, onRead: readingProgress(progress, 'restoring') }, LOGGER),
   )
   if (!restored.ok) return fail(restored.message, 1)
-  report.write(`${summaryOf(restored, destination)}\n`)
+  const lines = reportOf(restored, restored.revision - bumpRevision, destination)
+  report.write(`${lines.join('\n')}\n`)
   const savedMs = savedMsOf(basename(location))
   const time = instantText(savedMs ?? (await stat(file)).mtimeMs, Date.now())
   if (savedMs !== undefined) warn(`this is the state of ${time}`)
   else if (file === location)
     warn(`the file does not record its time; it was last modified ${time}`)
-  const bump = markCompacted ? ['--bump-revision', `${bumpRevision}`, '--mark-compacted'] : []
+  const bump = ['--bump-revision', `${bumpRevision}`]
   showOthers(
     [location, ...bump, ...(skipHashCheck ? ['--skip-hash-check'] : [])],
     destination,
@@ -125,7 +130,6 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
   // The three together are the exact point that a restore prints for the other members.
   if (revision !== undefined && timeMs !== undefined && timeline === undefined)
     return fail('use --rev or --at, not both', 2)
-  if (bumpRevision === 0 && flags.markCompacted === true) return fail(MARK_MISMATCH, 2)
   if (flags.skipHashCheck === true) return fail('--skip-hash-check needs a single file', 2)
   const destination = await destinationOf(flags)
   if (typeof destination === 'string') return fail(destination, 2)
@@ -137,15 +141,7 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
     restoreFolder(store, { ...options, onRead: readingProgress(progress, 'restoring') }, LOGGER),
   )
   if (!restored.ok) return fail(restored.message, 1)
-  const lines = [summaryOf({ ...restored, revision: restored.sourceRevision }, destination)]
-  if (restored.revision > restored.sourceRevision) {
-    const [raise, compact] = destination.isDryRun
-      ? ['would raise', 'compact']
-      : ['raised', 'compacted']
-    lines.push(
-      `${raise} the revision to ${restored.revision} and ${compact}, so that clients reload`,
-    )
-  }
+  const lines = reportOf(restored, restored.sourceRevision, destination)
   if (destination.others.length > 0) {
     lines.push(
       `the cluster ID is ${restored.clusterId}; every member's restore must print the same`,
@@ -235,6 +231,23 @@ function withName(path: string, own: string, other: string): string {
 
 function wordsOf(flags: readonly (readonly [string, string | number | undefined])[]): string[] {
   return flags.flatMap(([flag, value]) => (value === undefined ? [] : [flag, `${value}`]))
+}
+
+/** Names the backup's revision, and the new one if the restore has raised it. */
+function reportOf(
+  restored: Extract<Restored, { ok: true }>,
+  sourceRevision: number,
+  destination: Destination,
+): string[] {
+  const summary = summaryOf({ ...restored, revision: sourceRevision }, destination)
+  if (restored.revision === sourceRevision) return [summary]
+  const [raise, compact] = destination.isDryRun
+    ? ['would raise', 'compact']
+    : ['raised', 'compacted']
+  return [
+    summary,
+    `${raise} the revision to ${restored.revision} and ${compact}, so that clients reload`,
+  ]
 }
 
 function summaryOf(

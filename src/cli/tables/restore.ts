@@ -63,7 +63,7 @@ const MEMBER_FLAGS: readonly FlagSpec[] = [
 const FILE_FLAGS: readonly FlagSpec[] = [
   {
     syntax: '--mark-compacted',
-    help: 'compact at the raised revision, so that watchers read again; a file requires it with --bump-revision',
+    help: 'compact at the raised revision, so that watchers read again; "restore" always does',
   },
   {
     syntax: '--skip-hash-check',
@@ -125,7 +125,7 @@ export const RESTORE: CommandSpec = {
       conflicts: ['rev', 'at', 'history', 'clusterId', 'copy'],
     },
     ...MEMBER_FLAGS,
-    { ...BUMP, help: `${BUMP.help} (default: 1000000000 for a folder, 0 for a file)` },
+    { ...BUMP, help: `${BUMP.help}, and compact, so that clients reload (default: 1000000000)` },
     ...FILE_FLAGS,
   ],
   isOffline: true,

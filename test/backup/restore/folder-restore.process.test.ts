@@ -64,6 +64,21 @@ async function revisionAt(folder: string, time: string): Promise<string> {
   )
 }
 
+describe('restore FILE', () => {
+  test('raises the revision and compacts, unless told not to', async () => {
+    const { snapshot } = await newFolder()
+    const raised = await restore(snapshot)
+    expect(raised.stdout).toMatch(/^restored revision 1 .*\nraised the revision to 1000000001 /)
+    expect(
+      await raised.client.call('KV.Range', { key: Buffer.from('a'), revision: 1 }),
+    ).toMatchObject({
+      ok: false,
+    })
+    expect(await raised.put('a')).toBe(1_000_000_002)
+    expect(await (await restore(snapshot, '--bump-revision=0')).put('a')).toBe(2)
+  })
+})
+
 describe('restore FOLDER', () => {
   test('raises the revision and compacts by default, and is exact with --bump-revision 0', async () => {
     const { folder } = await newFolder()
