@@ -11,6 +11,8 @@ import type {
 import type { Position } from './chain/position.ts'
 
 export interface BackupSource {
+  /** The backup runs inside the leader, whose own state is current. */
+  readonly isLeader?: boolean
   /** Asks one member, which may lag or have no leader. */
   position(): Promise<SourcePosition>
   /** Returns the ids of the members, which identify the snapshots of release 0.1.0. */

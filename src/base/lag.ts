@@ -60,6 +60,11 @@ export class Lag {
     return this.#samples.length === 0 && this.#newest <= this.#reached
   }
 
+  /** The copy has everything that the source had at this time. */
+  get inStepAtMs(): number {
+    return this.#inStepAtMs
+  }
+
   get seconds(): number {
     return (this.#nowMs() - this.#inStepAtMs) / 1000
   }

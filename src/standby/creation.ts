@@ -44,6 +44,8 @@ export function createStandby(from: ClientOptions, options: CreationOptions): Pr
     const standbyOf = { source, record: { ...decodeSourceRecord(NO_BYTES), ...fields } }
     await mkdir(folder, { recursive: true })
     return withTemporaryFile(async (file) => {
+      // A member that is cut off would send old data, which the record calls current.
+      await client.cluster.memberList({ linearizable: true })
       await downloadSnapshot(client, file, progress)
       const onRead = readingProgress(progress, 'restoring')
       const exact = { skipHashCheck: false, bumpRevision: 0 }

@@ -16,6 +16,9 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { encodeSnapshotResponse } from '../../src/codec/generated/etcdserverpb.ts'
 import { startServer } from '../../src/embed.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
+import type { BackupSource } from '../../src/backup/ports.ts'
+import { CallError } from '../../src/client/client-call.ts'
+import { STATUS } from '../../src/rpc/status.ts'
 import { remoteSource } from '../../src/backup/sources/remote-source.ts'
 import { SYSTEM_CLOCK } from '../../src/backup/system-clock.ts'
 import { BackupJob } from '../../src/backup/backup-job.ts'
@@ -35,7 +38,7 @@ interface Tested {
   metric(name: string): Promise<number>
 }
 
-function newJob(endpoint: string, folder: string): Tested {
+function newJob(endpoint: string, folder: string, faults: Partial<BackupSource> = {}): Tested {
   const messages: string[] = []
   const client = new EtcdClient({
     ...{ endpoints: [endpoint], tls: undefined, user: undefined },
@@ -43,7 +46,7 @@ function newJob(endpoint: string, folder: string): Tested {
   })
   onTestFinished(() => client.close())
   const job = new BackupJob({
-    source: remoteSource(client),
+    source: { ...remoteSource(client), ...faults },
     store: new FolderStore(folder),
     clock: SYSTEM_CLOCK,
     retention: RETENTION,
@@ -178,6 +181,17 @@ describe('a backup', () => {
     await expect(job.run()).rejects.toThrow('the snapshot is damaged')
     expect(readdirSync(folder)).toEqual(['quorate-20200101T000000Z.db'])
     expect(await metric('failures_total')).toBe(1)
+  })
+
+  const noLeader = new CallError(STATUS.UNAVAILABLE, 'etcdserver: no leader')
+  test.each([
+    ['has no quorum', () => Promise.reject(noLeader), 'cannot confirm that its data is current'],
+    ['lags behind its cluster', async () => 22, 'it is at revision 21 of 22'],
+  ])('saves nothing from a member that %s', async (_, currentRevision, message) => {
+    const folder = await temporaryDirectory()
+    const { job } = newJob(await newServer(), folder, { currentRevision })
+    await expect(job.run()).rejects.toThrow(message)
+    expect(readdirSync(folder)).toEqual([])
   })
 
   test('keeps its retention and schedule despite backups dated in the future', async () => {

@@ -49,3 +49,30 @@ test('the lag does not grow while the backup stays a few revisions behind', asyn
   const nowMs = Date.now()
   await until('a later safe time', () => (recording.backup.status.log?.safeUntilMs ?? 0) > nowMs)
 })
+
+test('the lag grows while old responses arrive over a slow link, and ends with them', async () => {
+  const [source, folder] = [await startSource(), await temporaryDirectory()]
+  let isSlow = false
+  let lateResponses = 0
+  const adapt = (remote: BackupSource): BackupSource => ({
+    ...remote,
+    // The source is ahead of every response that has arrived.
+    currentRevision: async () => (await remote.currentRevision()) + Number(isSlow),
+    async *follow(from, options) {
+      for await (const batch of remote.follow(from, options)) {
+        yield batch
+        if (isSlow) lateResponses++
+      }
+    },
+  })
+  const recording = await Recording.start(source, folder, { adapt })
+  const safeUntilMs = (): number => recording.backup.status.log?.safeUntilMs ?? 0
+  isSlow = true
+  const slowSinceMs = Date.now()
+  await until('responses that were sent earlier', () => lateResponses > 20)
+  expect(safeUntilMs()).toBeLessThanOrEqual(slowSinceMs)
+
+  isSlow = false
+  await source.put('key')
+  await until('a later safe time', () => safeUntilMs() > slowSinceMs)
+})

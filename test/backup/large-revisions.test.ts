@@ -146,7 +146,7 @@ test('a backup that cannot store a large revision does not claim to be complete'
     if (revision > 1) return
     yield { revision: 2, sourceRevision: 2, revisions: [{ ...slice, firstSub: 9, isLast: true }] }
   }
-  const source = { follow, leaseIds: async () => [] } as unknown as BackupSource
+  const source = { follow, leaseIds: async () => [], isLeader: true } as unknown as BackupSource
   const clock = { wallMs: () => nowMs, nowMs: () => nowMs, sleep: () => nextTurn() }
   const pace = { writeIntervalMs: 500, pollMs: 1000, fileBytes: 4000 }
   const failures = new FailureLog(() => undefined)

@@ -85,11 +85,13 @@ test('the older state of a member without a leader starts nothing', async () => 
   const stale = new Source(survivor!.endpoints)
   const client = { ...clientOptions(stale.endpoints), callTimeoutMs: 500 }
   const next = await Recording.start(stale, folder, { client, everyMs: 20 })
-  await next.says(/^cannot save a snapshot: the member lags behind|starts a new chain/)
+  await next.says(
+    /^cannot save a snapshot: the member (lags behind|cannot confirm)|starts a new chain/,
+  )
   await next.stop()
   const plain = await save(stale, folder, '--command-timeout=500ms')
   expect(await restored(folder)).toBe('revision 3 with 2 keys')
-  expect(plain).toMatchObject({ code: 1, stderr: expect.stringContaining('lags behind') })
+  expect(plain).toMatchObject({ code: 1, stderr: expect.stringContaining('cannot confirm') })
 })
 
 describe('after the server has come back empty', () => {
@@ -99,7 +101,9 @@ describe('after the server has come back empty', () => {
   test('a restore refuses and shows both timelines, and retention keeps the good one', async () => {
     const { source, folder, recording } = await newBackup(clockAt(-3 * DAY_MS))
     await recording.stop()
-    const friday = new Date(recording.backup.status.log!.safeUntilMs + 500).toISOString()
+    const friday = new Date(
+      recording.backup.status.log!.recorder!.stored.timeMs + 500,
+    ).toISOString()
     await source.server.clear()
     const store = fastStore(folder)
     await (

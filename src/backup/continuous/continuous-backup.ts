@@ -125,17 +125,14 @@ export class ContinuousBackup {
     this.#isFinishing = true
     // A source that is out of reach would only use up the caller's time.
     if (this.#failures.has('follow') && this.#recorder?.break === undefined) return
-    const [position] = await Promise.all([
-      this.#parts.source.position().catch(() => undefined),
-      this.#users.poll(),
-    ])
-    if (position === undefined) return
-    this.#finalRevision = position.revision
+    const [revision] = await Promise.all([this.#lastRevision(), this.#users.poll()])
+    if (revision === undefined) return
+    this.#finalRevision = revision
     // The log comes first, because a snapshot may take longer than the caller waits.
-    await this.#recorder?.saveUpTo(position.revision)
+    await this.#recorder?.saveUpTo(revision)
     for (let steps = 0; steps < FINAL_STEPS && this.#needsFinalSnapshot(); steps++) {
       if (!(await this.#attemptStep(signal, true))) return
-      await this.#recorder?.saveUpTo(position.revision)
+      await this.#recorder?.saveUpTo(revision)
     }
   }
 
@@ -144,6 +141,13 @@ export class ContinuousBackup {
    */
   requestSnapshot(): void {
     this.#requests++
+  }
+
+  /** A member may lag, so its own revision counts only if it leads, or no quorum responds. */
+  #lastRevision(): Promise<number | undefined> {
+    const { source } = this.#parts
+    const own = async (): Promise<number> => (await source.position()).revision
+    return (source.isLeader ? own() : source.currentRevision().catch(own)).catch(() => undefined)
   }
 
   #needsFinalSnapshot(): boolean {

@@ -1,5 +1,6 @@
 /** Records one chain: follows the source, polls its leases, and writes the log. */
 
+import { Lag } from '../../base/lag.ts'
 import { FeedBreak } from '../../client/revision-feed.ts'
 import { CLOCK_TOLERANCE_MS } from '../../server/apply/revision-stamps.ts'
 import type { LogFiles } from '../stores/backup-store.ts'
@@ -77,9 +78,14 @@ export class Recorder {
   readonly #stop = new AbortController()
   readonly #loops: Promise<unknown>
   #sourceRevision = 0
-  /** Everything that the source had at this time has been received. */
-  #inStepMs: number
-  /** The next `#inStepMs`, because a source that never pauses may always be a little ahead. */
+  /** The arrival of the last response whose source revision the log has reached. */
+  #caughtUpMs: number
+  /**
+   * Counts from our own requests for the source's revision. A response of the watch may have waited
+   * for a slow link, or come from a member that lags. The leader's own backup has neither problem.
+   */
+  readonly #lag: Lag | undefined
+  /** The next `#caughtUpMs`, because a source that never pauses may always be a little ahead. */
   #goal: Position | undefined
   /**
    * The last `#inStepMs` at which nothing was waiting to be written. An idle source gets a file
@@ -102,12 +108,19 @@ export class Recorder {
     this.#parts = parts
     this.chain = chain
     this.writer = parts.writer
-    this.#inStepMs = completeMs
+    this.#caughtUpMs = completeMs
+    this.#lag = source.isLeader ? undefined : new Lag(() => parts.clock.wallMs())
     this.log = new LogWriter({ ...parts, chain, signal, onWrite }, position, usersVersion, last)
     this.#leases = new LeaseTracker(source, this.log)
     this.#loops = Promise.all([this.#follow(signal), this.#write(signal)])
     // A poll may wait for a dead member, and nothing depends on its end.
     void this.#poll(signal)
+    if (this.#lag !== undefined) void this.#sample(this.#lag, signal)
+  }
+
+  /** Everything that the source had at this time has been received. */
+  get #inStepMs(): number {
+    return Math.min(this.#caughtUpMs, this.#lag?.inStepAtMs ?? Infinity)
   }
 
   /** The time up to which the backup has everything durably. */
@@ -258,9 +271,10 @@ export class Recorder {
 
   #onReceived(source: Position): void {
     const { revision } = this.log.received
+    this.#lag?.reach(revision)
     if (this.#goal === undefined || source.revision <= revision) this.#goal = source
     if (this.#goal.revision > revision) return
-    this.#inStepMs = this.#goal.timeMs
+    this.#caughtUpMs = this.#goal.timeMs
     this.#goal = source
   }
 
@@ -281,6 +295,17 @@ export class Recorder {
       await this.#parts.clock.sleep(pollMs * (1 + this.#leases.count / MANY_LEASES), signal)
       if (signal.aborted || this.break !== undefined) return
       if (this.#isFollowing()) await this.#pollLeases()
+    }
+  }
+
+  async #sample(lag: Lag, signal: AbortSignal): Promise<void> {
+    const { source, clock, pollMs } = this.#parts
+    while (!signal.aborted && this.break === undefined) {
+      const askedMs = clock.wallMs()
+      // The watch reports an outage, and the lag grows without samples.
+      const revision = await source.currentRevision().catch(() => undefined)
+      if (revision !== undefined) lag.sample(revision, askedMs)
+      await clock.sleep(pollMs / 2, signal)
     }
   }
 

@@ -1,10 +1,14 @@
 /**
  * The steps that every new snapshot goes through, whether the backup is plain or continuous:
  *
- *     scratch file ─► download ─► same cluster? ─► verify ─► rollback? ─► the caller stores it
+ *     revision ─► download ─► same cluster? ─► verify ─► current? ─► rollback? ─► the caller
  */
 
 import { NO_PROGRESS, readingProgress, type ProgressPort } from '../../base/progress.ts'
+import { reasonOf } from '../../base/reason.ts'
+import { hasCode } from '../../client/client-call.ts'
+import { isMemberFailure } from '../../client/retry-policy.ts'
+import { STATUS } from '../../rpc/status.ts'
 import type { BackupStore } from '../stores/backup-store.ts'
 import { summarize, type SnapshotSummary } from '../chain/chain-check.ts'
 import { findRollback, type Break, type Tip } from './timeline-start.ts'
@@ -40,6 +44,7 @@ export function withNewSnapshot(
 ): Promise<void> {
   const { source, store, clusterId, tip, after, signal, progress = NO_PROGRESS } = options
   return store.withScratch(options.scratchName, async (path) => {
+    const current = source.isLeader ? undefined : await confirmedRevision(source)
     await source.saveSnapshot(path)
     options.onDownloaded?.()
     if ((await source.position()).clusterId !== clusterId) {
@@ -49,7 +54,21 @@ export function withNewSnapshot(
       const onRead = readingProgress(shown, 'verifying')
       return summarize(path, { after, probe: tip?.revision, signal, onRead })
     })
-    const rollback = tip && (await findRollback(source, tip, summary))
+    const { revision } = summary.state
+    if (revision < (current ?? 0))
+      throw new Error(`the member lags behind: it is at revision ${revision} of ${current}`)
+    const rollback = tip && (await findRollback(source, tip, summary, current))
     await use({ path, summary, rollback })
+  })
+}
+
+/** A member that is cut off sends a snapshot too, which would pass for the newest state. */
+function confirmedRevision(source: BackupSource): Promise<number> {
+  return source.currentRevision().catch((error: unknown) => {
+    if (!isMemberFailure(error) && !hasCode(error, STATUS.DATA_LOSS)) throw error
+    throw new Error(
+      `the member cannot confirm that its data is current (${reasonOf(error)}): name all members ` +
+        'in --endpoints; "quorate snapshot save" saves one member\'s data as it is',
+    )
   })
 }

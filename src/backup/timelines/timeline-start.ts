@@ -67,12 +67,13 @@ export async function lastLogged(
 /**
  * Returns a break if the snapshot, which was probed at the tip, has left the saved history. A
  * member may lag or be cut off, so an older snapshot is refused unless the whole cluster has gone
- * back.
+ * back. `confirmed` is the cluster's revision, if the caller has read it.
  */
 export async function findRollback(
   source: BackupSource,
   tip: Tip,
   { state: { revision }, probed }: SnapshotSummary,
+  confirmed: number | undefined,
 ): Promise<Break | undefined> {
   const reason = 'rolled-back'
   if (revision >= tip.revision) {
@@ -83,7 +84,7 @@ export async function findRollback(
       detail: `the source has gone back and written another revision ${tip.revision}`,
     }
   }
-  const current = await source.currentRevision().catch(() => Infinity)
+  const current = confirmed ?? (await source.currentRevision().catch(() => Infinity))
   if (current >= tip.revision) throw laggingMember(revision, tip)
   return { reason, detail: `the source has gone back from revision ${tip.revision} to ${current}` }
 }

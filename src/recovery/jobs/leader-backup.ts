@@ -167,6 +167,7 @@ export class LeaderBackup {
       store: guardedStore(this.#parts.store, (last) => this.#keeper.admit(repositoryId, last)),
       source: {
         ...source,
+        isLeader: true,
         follow: ownFeed({ member, source, clock }),
         leaseIds: () => member.leaseIds(),
         grantedTtls: (ids) => member.grantedTtls([...ids]),

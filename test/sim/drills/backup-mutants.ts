@@ -8,9 +8,9 @@ export const BACKUP_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
     name: 'stale-survivor',
     seed: 8,
     bug: 'the older snapshot of a member without a leader starts a new timeline',
-    file: 'backup/timelines/timeline-start.ts',
-    was: 'if (current >= tip.revision) throw laggingMember(revision, tip)',
-    is: '',
+    file: 'backup/timelines/snapshot-intake.ts',
+    was: 'await confirmedRevision(source)',
+    is: '0',
   },
   {
     name: 'empty-wins',

@@ -89,7 +89,7 @@ export class LaggingSource {
       leaseIds: () => call(() => [BigInt(1 + Math.floor(this.#world.nowMs / LEASE_MS))]),
       grantedTtls: (ids) => call(() => new Map(Array.from(ids, (id) => [id, 60]))),
       usersVersion: () => call(() => (this.hasStamps ? users().version : '1 off')),
-      ...(this.hasStamps && { usersUnless }),
+      ...(this.hasStamps && { usersUnless, isLeader: true }),
     }
   }
 
