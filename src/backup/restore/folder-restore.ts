@@ -22,6 +22,7 @@ import { choosePoint, type ChosenPoint } from '../chain/point-choice.ts'
 import type { PointState } from '../chain/point-reader.ts'
 import type { BackupTarget } from '../chain/restore-plan.ts'
 import { latestNote, membersSince, readNotes, type MemberNote } from '../ownership/member-notes.ts'
+import { readMove } from '../ownership/move-note.ts'
 import { ownershipOf, placeBid } from '../ownership/ownership.ts'
 import { ownersOf, REPOSITORY_RECORD, readIntactRecord } from '../ownership/repository-record.ts'
 import { chooseBump, type BumpEvidence } from './restore-bump.ts'
@@ -164,6 +165,13 @@ async function chooseRestorePoint(
   const evidence = { catalog, memberNotes: notes, owners: ownersOf(owner), highestElsewhere, ageMs }
   const successor = owner?.formerOwners.includes(point.clusterId) ? owner.owner : undefined
   const { elsewhere } = membersSince(notes, point.clusterId, successor)
+  const move = isChosen ? undefined : await readMove(store, catalog)
+  if (move !== undefined) {
+    throw new Error(
+      `the cluster has moved its backup to ${move.location}, which has the later writes; to ` +
+        `restore this older state anyway, add --history ${point.timeline.number}`,
+    )
+  }
   if (isChosen || elsewhere.length === 0) return { point, evidence }
   throw new Error(
     `it may be stale, because only the leader writes the backup, and ${elsewhere.join(', ')} did not ` +

@@ -14,6 +14,7 @@ import { versionOf, type OtherMember, type OwnFacts } from '../ports.ts'
 import { encodeOffer, offerOf } from '../restore/offer.ts'
 import { targetOf } from '../restore/restore-texts.ts'
 import { changesOfCopy } from './copy-changes.ts'
+import { FormerRepositories, type FormerParts } from './former-repositories.ts'
 import { formerNote, leaveNote, pruneNotes } from './note-keeping.ts'
 import { rememberedRepositoryId } from './old-memory.ts'
 import { knownRepository, OwnerNumber, Unsettled, type OwnerParts } from './owner-number.ts'
@@ -22,7 +23,7 @@ import { surveyRepository, type Survey } from './repository-survey.ts'
 import { repositoryRefusalText, type RepositoryName } from './repository-texts.ts'
 import { LISTING_INTERVAL_MS } from './writer-watch.ts'
 
-export interface KeeperParts extends OwnerParts {
+export interface KeeperParts extends OwnerParts, FormerParts {
   readonly repository: RepositoryName
   /** Returns the text of the member's MEMORY_FILE, if it has one. */
   readonly readMemory: () => Promise<string | undefined>
@@ -65,6 +66,7 @@ const RENEWAL_MS = 12 * 3_600_000
 export class RepositoryKeeper {
   readonly ownership: OwnerNumber
   readonly #parts: KeeperParts
+  readonly #formers: FormerRepositories
   #state: RepositoryState = PENDING
   #checking: Promise<RepositoryCheck> | undefined
   /** The last survey that led to a ready repository. Undefined if another is needed. */
@@ -80,6 +82,7 @@ export class RepositoryKeeper {
   constructor(parts: KeeperParts) {
     this.ownership = new OwnerNumber(parts)
     this.#parts = parts
+    this.#formers = new FormerRepositories(parts)
   }
 
   get problem(): string | undefined {
@@ -138,6 +141,7 @@ export class RepositoryKeeper {
     const { member } = this.#parts
     assert(!this.#awaitsLeader || this.#state.kind === 'pending', 'a member that waits is pending')
     const facts = await member.facts()
+    this.#formers.remember(facts)
     const peers = await member.peers()
     if (this.#awaitsLeader && !facts.isWriter && !isLeaderDone(peers))
       return { state: this.#state, pauseMs: RETRY_MS }
@@ -213,6 +217,7 @@ export class RepositoryKeeper {
     if (isDue) {
       await this.#leaveNote(owner.id)
       this.#renewed = { subject: subjectOf(facts, owner), isWriter: facts.isWriter, atMs: beganMs }
+      if (facts.isWriter) void this.#formers.noteMove(facts, owner)
     }
     if (facts.isWriter && !(await member.liftFence())) throw new Unsettled()
     if (facts.isWriter) await pruneNotes(store, survey, facts, owner)

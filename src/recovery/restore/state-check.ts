@@ -3,6 +3,7 @@
 import type { BackupStore } from '../../backup/stores/backup-store.ts'
 import { endMsOf } from '../../backup/chain/catalog.ts'
 import { latestNote } from '../../backup/ownership/member-notes.ts'
+import { readMove, type Move } from '../../backup/ownership/move-note.ts'
 import { standingBid } from '../../backup/ownership/ownership.ts'
 import { chosenStateOf, type ChosenState } from '../../backup/ownership/restore-note.ts'
 import type { SavedState, Survey } from '../repository/repository-survey.ts'
@@ -38,6 +39,13 @@ export async function stateToRestore(
     return foreignText(repository, survey, state, remedies)
   const role = latestNote(survey.notes, state.plan.clusterId)?.role
   if (role === 'fenced' || role === 'standby') return roleText(repository, role, restore)
+  const move = await readMove(store, survey.catalog)
+  if (move !== undefined && !isOffered(move, survey, offers)) {
+    return (
+      `the cluster has moved its backup from ${location} to ${move.location}, which has the later ` +
+      `writes: set --backup-to to that; if it is lost, ${restore}`
+    )
+  }
   const unstarted = await unstartedChoice(store, survey, state)
   if (unstarted !== undefined) {
     return (
@@ -52,6 +60,12 @@ export async function stateToRestore(
     return `${location} has changed since the members compared their places, and ${other} now goes first; start this member again`
   const doubt = doubtAbout(config.name, survey, state, own)
   return doubt === undefined ? state : doubtText(repository, doubt, targetOf(state), remedies)
+}
+
+/** Members may each have their own repository, and have then compared this one with the other. */
+function isOffered({ repositoryId }: Move, { owner }: Survey, offers: Offers): boolean {
+  const ids = [...offers.values()].map((one) => ('repositoryId' in one ? one.repositoryId : ''))
+  return repositoryId !== owner?.id && ids.includes(repositoryId)
 }
 
 /** The last restore by hand may have been an undo, or only a look at the past. */

@@ -364,3 +364,27 @@ test.concurrent('a cluster that has once restored itself serves and backs up a s
   await restorable(member)
   await comesBackWith(member, ['kept', 'later', 'production'])
 })
+
+test.concurrent.for(['an empty folder', 'a copy'])(
+  'a repository whose cluster has moved to %s is restored only on request',
+  async (kind, test) => {
+    const [member, former] = await startProduction(test)
+    const current = bed.temporaryDirectory()
+    await member.terminate()
+    if (kind === 'a copy') cpSync(former, current, { recursive: true })
+    member.launch(flagsOf(member, 'production', current))
+    await readyToServe(member)
+    await saved(member, await put(member, 'later'))
+    await untilEventually('the note', () => readdirSync(former).join().includes('.moved'))
+
+    await loseVolumes([member])
+    member.launch(flagsOf(member, 'production', former))
+    expect(await member.exited()).toMatchObject({ code: 1 })
+    expect(member.output).toContain(`has moved its backup from ${former} to ${current}`)
+    const dryRun = (repository: string) => run('restore', repository, '--dry-run')
+    expect(await dryRun(former)).toEqual([1, expect.stringContaining(current)])
+    expect(await dryRun(current)).toEqual([0, expect.stringContaining('with 2 keys')])
+    const advised = advisedCommand(member, /^restore/)
+    expect(await run(...advised)).toEqual([0, expect.stringContaining('with 1 key')])
+  },
+)
