@@ -10,6 +10,8 @@ export interface BackupSettings {
   /** Empty if there is none. */
   readonly backupKeyFile: string
   readonly restoresIfEmpty: boolean
+  /** Empty unless the operator is changing the cluster's token. */
+  readonly formerToken: string
   readonly everyMs: number
   readonly retention: Readonly<Record<'revisionsMs' | 'hourly' | 'daily' | 'weekly', number>>
 }
@@ -27,6 +29,7 @@ export function backupSettingsOf(settings: Settings): BackupSettings | undefined
     s3Endpoint: settings['backup-s3-endpoint'],
     backupKeyFile: settings['backup-key-file'],
     restoresIfEmpty,
+    formerToken: settings['backup-former-token'],
     everyMs: settings['backup-every'],
     retention: {
       revisionsMs: settings['backup-keep-revisions'],

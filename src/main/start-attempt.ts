@@ -242,9 +242,11 @@ export class StartAttempt {
       return { ok: false, code: 'ERR_CLUSTER', message: NO_STANDBY }
     }
     if (hasJobs(config)) {
-      await (await import('./jobs/jobs.ts')).startJobs(server, addresses, this.#surroundings, log)
+      const { startJobs } = await import('./jobs/jobs.ts')
+      const message = await startJobs(server, addresses, this.#surroundings, log)
       // An interrupted start has already closed everything else.
-      if (this.#isOver) await stopJobs(server)
+      if (this.#isOver || message !== undefined) await stopJobs(server)
+      if (message !== undefined) return { ok: false, code: 'ERR_CLUSTER', message }
     }
     sockets.serve()
     logConsoleUrl(config, log)

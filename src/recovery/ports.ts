@@ -43,6 +43,8 @@ export interface OwnFacts {
   readonly location: string
   readonly repositories: readonly KnownRepository[]
   readonly signature: Signature
+  /** --backup-former-token. */
+  readonly formerToken?: string | undefined
   /** The sorted names of the members that have started. */
   readonly members: readonly string[]
   readonly role: ClusterRole

@@ -29,6 +29,8 @@ export interface SupervisedJob {
   readonly onStopping?: () => void
   /** While this is true, a member that starts serves no clients. See `awaitJobs`. */
   readonly holdsStart?: () => boolean
+  /** Asked after that wait. Returns a sentence if the member must not start. */
+  readonly startRefusal?: () => string | undefined
   /** Called when the start no longer waits, just before the member serves clients. */
   readonly onServing?: () => void
   /** Frees the job's resources after its last run. */

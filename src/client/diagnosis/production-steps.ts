@@ -58,7 +58,7 @@ function backup(facts: ClusterFacts): Progress {
   if (seen.some(({ needsSameUrls }) => needsSameUrls))
     return missing(
       'with the default cluster token, --restore-if-empty needs the same peer URLs; ' +
-        'after you set a new --initial-cluster-token, run "quorate backup REPO --claim"',
+        'set a new --initial-cluster-token, with --backup-former-token etcd-cluster',
     )
   const summary = backupSummary(facts)
   if (summary === undefined) return unknown('a server does not report its backup')

@@ -31,6 +31,12 @@ export const RECOVERY_FLAGS = {
     ...FILE,
     description: 'age keys for --backup-to; the first encrypts, and all decrypt',
   },
+  'backup-former-token': {
+    placeholder: 'text',
+    default: '',
+    description: 'the last --initial-cluster-token, for the start at which all members change it',
+    parse: anyText,
+  },
   'backup-every': { ...PERIOD, default: '1h', description: 'time between two snapshots' },
   'backup-keep-revisions': {
     ...PERIOD,

@@ -10,13 +10,14 @@ import type { Surroundings } from '../surroundings.ts'
 
 /**
  * Starts the jobs that the settings ask for, and shows them in the metrics and to other members.
+ * Resolves with a sentence if one of them refuses the start.
  */
 export async function startJobs(
   server: MemberServer,
   { config, asked }: Addresses,
   surroundings: Surroundings,
   log: Log,
-): Promise<void> {
+): Promise<string | undefined> {
   const jobs: SupervisedJob[] = []
   if (config.backup !== undefined) {
     const { threadedBackupJobs } = await import('./backup-thread.ts')
@@ -34,6 +35,7 @@ export async function startJobs(
   server.jobs.push(...jobs.map((job) => new Supervisor(job, server.view.clock, logger)))
   registerJobMetrics(server)
   await awaitJobs(jobs, server.view.clock)
+  return jobs.map((job) => job.startRefusal?.()).find(Boolean)
 }
 
 export function registerJobMetrics(server: MemberServer): void {

@@ -82,6 +82,8 @@ class BackupJobs {
     isDue: () => this.#isCheckDue(),
     run: (signal, setProblem) => this.#checkRepository(signal, setProblem),
     holdsStart: () => this.#state === undefined,
+    startRefusal: () =>
+      this.#state?.kind === 'failing' && this.#state.refusesStart ? this.#state.reason : undefined,
     onServing: () => (this.#isStarting = false),
   }
 

@@ -22,6 +22,7 @@ import { restoreFlagsOf } from '../restore/restore-flags.ts'
 
 export interface IdentitySettings {
   readonly signature: Signature
+  readonly formerToken?: string | undefined
   readonly restart: RestartSettings | undefined
   /** The flags with which `quorate restore` creates this member. */
   readonly restoreFlags: readonly string[]
@@ -62,7 +63,13 @@ export function memberCalls(parts: MemberCallParts): MemberCalls {
 /** `asked` has the settings before their ports were bound. */
 export function identitySettingsOf(config: Config, asked: Config): IdentitySettings {
   const restoreFlags = restoreFlagsOf(config)
-  return { signature: signatureOf(asked), restart: restartSettingsOf(config), restoreFlags }
+  const formerToken = config.backup?.formerToken
+  return {
+    signature: signatureOf(asked),
+    formerToken,
+    restart: restartSettingsOf(config),
+    restoreFlags,
+  }
 }
 
 function restartSettingsOf(config: Config): RestartSettings | undefined {
@@ -75,7 +82,7 @@ function restartSettingsOf(config: Config): RestartSettings | undefined {
 }
 
 function factsOf(parts: MemberCallParts): OwnFacts {
-  const { server, signature, restart, restoreFlags, location, isWriter } = parts
+  const { server, signature, formerToken, restart, restoreFlags, location, isWriter } = parts
   const { applier } = server.view
   const { clusterId, memberId } = server.identity
   const { name = '', clientUrls = [] } = applier.membership.get(memberId) ?? {}
@@ -88,6 +95,7 @@ function factsOf(parts: MemberCallParts): OwnFacts {
     location,
     repositories: applier.repositories.list,
     signature,
+    formerToken,
     members: startedMembers(applier)
       .map((member) => member.name)
       .toSorted(),

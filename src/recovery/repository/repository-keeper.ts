@@ -32,7 +32,13 @@ export interface KeeperParts extends OwnerParts, FormerParts {
 export type RepositoryState =
   /** The member waits for the leader, or for the end of a watch. */
   | { readonly kind: 'pending' }
-  | { readonly kind: 'failing'; readonly reason: string; readonly isContested: boolean }
+  | {
+      readonly kind: 'failing'
+      readonly reason: string
+      readonly isContested: boolean
+      /** Only other settings can help, so a member that is starting must not serve. */
+      readonly refusesStart?: boolean
+    }
   | ReadyRepository
 
 export interface ReadyRepository {
@@ -254,7 +260,12 @@ export class RepositoryKeeper {
     if (isReplaced && !(await member.onReplaced(usedId, lacksWrites))) throw new Unsettled()
     const state = newest.kind === 'saved' ? targetOf(newest) : undefined
     const reason = repositoryRefusalText(refusal, repository, facts, state)
-    return { kind: 'failing', reason, isContested }
+    return {
+      kind: 'failing',
+      reason,
+      isContested,
+      refusesStart: isContested && refusal.sign === 'token',
+    }
   }
 }
 

@@ -53,7 +53,9 @@ export type RepositoryRefusal =
    * Another version of this cluster may be running. Only a `successor` is known to have replaced
    * it.
    */
-  | { readonly kind: 'contested'; readonly sign: 'successor' | 'claim' | 'writer' | 'token' }
+  | { readonly kind: 'contested'; readonly sign: 'successor' | 'claim' | 'writer' }
+  /** The cluster had this other token when it last wrote there, so this may be a copy. */
+  | { readonly kind: 'contested'; readonly sign: 'token'; readonly token: string }
 
 /** Stands for the id of a repository without an owner. */
 export const NO_REPOSITORY_ID = 'none'
@@ -76,7 +78,8 @@ export function standingIn(evidence: Evidence): Standing {
   // A claim gives the repository a new id, so an unknown id may be legitimate. An id that the
   // cluster knows, but does not expect here, belongs to a repository that it has stopped using.
   if (isOther && known?.id === owner.id) return { kind: 'behind', sign: 'other' }
-  if (hasOtherToken(evidence, owner)) return { kind: 'contested', sign: 'token' }
+  const token = otherToken(evidence, owner)
+  if (token !== undefined) return { kind: 'contested', sign: 'token', token }
   if (evidence.isCopyIdle) return { kind: 'free', rivals: [owner.owner] }
   const sign = lossOf(evidence, owner, known)
   if (sign !== undefined) return { kind: 'contested', sign }
@@ -168,14 +171,19 @@ function standingByOwner(
 }
 
 /**
- * A cluster token that differs from the noted one suggests a clone. If a peer already uses the
- * repository, the operator is only changing the token one member at a time.
+ * Returns the noted token if the member has another, which suggests a clone. If a peer already uses
+ * the repository, the operator is only changing the token one member at a time.
  */
-function hasOtherToken({ facts, peers, notes }: Evidence, { id, owner }: RepositoryOwner): boolean {
-  if (owner !== facts.clusterId || peers.some(({ backup }) => backup?.placeId === id)) return false
+function otherToken(
+  { facts, peers, notes }: Evidence,
+  { id, owner }: RepositoryOwner,
+): string | undefined {
+  if (owner !== facts.clusterId || peers.some(({ backup }) => backup?.placeId === id))
+    return undefined
   const signed = notes.filter((note) => note.clusterId === owner && note.repositoryId === id)
   const noted = signatureIn(signed.find(({ memberId }) => memberId === facts.memberId) ?? signed[0])
-  return noted !== undefined && completedSignature(facts.signature, noted).token !== noted.token
+  if (noted === undefined || noted.token === facts.formerToken) return undefined
+  return completedSignature(facts.signature, noted).token === noted.token ? undefined : noted.token
 }
 
 /**

@@ -20,7 +20,6 @@ const SIGNS = {
   successor: 'belongs to a cluster with another version of this data',
   claim: 'has been taken over by another cluster',
   writer: 'was being written by another cluster or process',
-  token: "was written by this cluster's members under another --initial-cluster-token",
 } as const
 
 export function repositoryRefusalText(
@@ -34,12 +33,17 @@ export function repositoryRefusalText(
   const ownRepository = 'give this cluster its own --backup-to'
   if (refusal.kind === 'foreign')
     return `${location} belongs to cluster ${refusal.owner}: ${ownRepository}; if the other cluster is gone for good, ${claim}`
+  if (refusal.sign === 'token') {
+    const token = shellWord(refusal.token)
+    return (
+      `this cluster has written its backup in ${location} with --initial-cluster-token ${token}: if this ` +
+      `is a copy, ${ownRepository}; if you have only changed the token, add --backup-former-token ${token} for one start`
+    )
+  }
   const problem = `${location} ${SIGNS[refusal.sign]}`
   if (refusal.kind === 'behind')
     return `${problem}: check that it is mounted; if you have replaced it on purpose, ${claim}`
   const contest = `${problem}, so another version of this cluster may be running, and this one has no backup.`
-  if (refusal.sign === 'token')
-    return `${contest} If this is a copy, ${ownRepository}. If you have only changed the token, ${claim}`
   const flags = [...(newest === undefined ? [] : flagsFor(newest)), ...restoreFlags]
   return (
     `${contest} To run both, ${ownRepository}. To keep this version, stop the other, and ${claim}. ` +

@@ -68,6 +68,23 @@ test.concurrent.for([
   await saved(member, await put(member, 'fourth'))
 })
 
+test.concurrent('a lone member starts with a new token only if it names the former one', async (test) => {
+  const { args } = newRepository()
+  const member = await start(test, { args })
+  await saved(member, await put(member, 'first'))
+  await member.terminate()
+  const renamed = [...args, '--initial-cluster-token=new']
+  for (const wrong of [[], ['--backup-former-token=staging']]) {
+    member.launch([...renamed, ...wrong])
+    expect(await member.exited()).toMatchObject({ code: 1 })
+    expect(member.output).toContain('add --backup-former-token production')
+  }
+  await restart(member, [...renamed, '--backup-former-token=production'])
+  await saved(member, await put(member, 'second'))
+  await restart(member, renamed)
+  await saved(member, await put(member, 'third'))
+})
+
 test.concurrent.for([
   ['its note, against a running twin', '.member', false],
   ['its first snapshot, against a twin without data', '.db', true],

@@ -81,7 +81,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
     seed: 101,
     bug: 'a copy of the volumes with another token takes the repository',
     file: 'recovery/repository/repository-standing.ts',
-    was: 'if (hasOtherToken(evidence, owner))',
+    was: 'if (token !== undefined)',
     is: 'if (false)',
   },
   {
