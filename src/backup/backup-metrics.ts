@@ -99,7 +99,11 @@ export function registerRestorable(
 
 export function registerBackupKeys(
   registry: Registry,
-  keys: { writing(): string | undefined; locked(): readonly KeyPeriod[] },
+  keys: {
+    writing(): string | undefined
+    locked(): readonly KeyPeriod[]
+    plainUntilMs(): number | undefined
+  },
 ): void {
   const common = { labelNames: ['key'], registers: [registry] }
   const writing: Gauge = new Gauge({
@@ -121,6 +125,12 @@ export function registerBackupKeys(
       for (const { key, toMs } of keys.locked().toSorted((a, b) => a.toMs - b.toMs))
         missing.set({ key }, toMs / 1000)
     },
+  })
+  const plain: Gauge = new Gauge({
+    name: 'quorate_backup_plain_until_timestamp_seconds',
+    help: 'Unix time at which an encrypted backup should lose its last plain file; 0 if it has none.',
+    registers: [registry],
+    collect: () => plain.set((keys.plainUntilMs() ?? 0) / 1000),
   })
 }
 

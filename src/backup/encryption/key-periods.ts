@@ -8,7 +8,6 @@ import type { BackupStore, StoreKeys } from '../stores/backup-store.ts'
 import type { Timeline } from '../chain/catalog.ts'
 import { timeText } from '../chain/position.ts'
 import type { RestorableRange } from '../chain/restorable-ranges.ts'
-import { NO_KEY } from './cipher.ts'
 
 export interface KeyPeriod {
   readonly timeline: number
@@ -28,7 +27,7 @@ interface FileUse {
 const SNAPSHOT_SPLITS = 6
 const LOG_SPLITS = 4
 
-/** Returns one period for each timeline and key, and none for plain text. */
+/** Returns one period for each timeline and key. Plain text has the key NO_KEY. */
 export async function keyPeriodsOf(
   { keys }: BackupStore,
   timelines: readonly Timeline[],
@@ -42,7 +41,7 @@ export async function keyPeriodsOf(
     for (const use of [...snapshots, ...log].toSorted((a, b) => a.fromMs - b.fromMs)) {
       const key = await keys.ofFile(use.name)
       const { fromMs } = byKey.get(key) ?? use
-      if (key !== NO_KEY) byKey.set(key, { timeline, key, fromMs, toMs: lastMsOf(use) })
+      byKey.set(key, { timeline, key, fromMs, toMs: lastMsOf(use) })
     }
     periods.push(...byKey.values())
   }

@@ -38,6 +38,11 @@ const PERIODS = [
   ['weekly', (timeMs: number) => Math.floor((timeMs / DAY_MS + DAYS_BEFORE_THURSDAY) / 7)],
 ] as const
 
+/** Returns about how long a file is kept at most, while backups go on. */
+export function longestPeriodMs({ hourly, daily, weekly, revisionsMs = 0 }: Retention): number {
+  return Math.max(hourly * HOUR_MS, daily * DAY_MS, weekly * 7 * DAY_MS, revisionsMs)
+}
+
 /** Takes snapshots oldest first, and keeps the newest and the last of each period that counts. */
 export function keptSnapshots(snapshots: readonly Snapshot[], retention: Retention): Set<Snapshot> {
   const kept = PERIODS.flatMap(([name, periodOf]) =>

@@ -18,6 +18,7 @@ import {
   outagesOf,
   type RestorableRange,
 } from '../../backup/chain/restorable-ranges.ts'
+import { NO_KEY } from '../../backup/encryption/cipher.ts'
 import { KeyCensus } from '../../backup/encryption/key-census.ts'
 import { keyPeriodsOf, keyPeriodText } from '../../backup/encryption/key-periods.ts'
 import { openBackupStore } from '../../backup/stores/store-opening.ts'
@@ -56,6 +57,7 @@ export async function list(store: BackupStore, isJson: boolean): Promise<void> {
 async function printKeys(store: BackupStore, timelines: readonly Timeline[]): Promise<void> {
   const held = (await store.keys?.held()) ?? []
   for (const period of await keyPeriodsOf(store, timelines)) {
+    if (period.key === NO_KEY) continue
     const text = keyPeriodText(period)
     const isMissing = held.length > 0 && !held.includes(period.key)
     warn(isMissing ? `warning: ${text}, which the key file lacks` : text)

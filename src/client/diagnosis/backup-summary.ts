@@ -1,6 +1,12 @@
 /** Sums up the cluster's own backup, for `quorate doctor` and the console. */
 
-import type { ClusterFacts } from './facts.ts'
+import type { BackupFacts, ClusterFacts } from './facts.ts'
+
+interface Encryption {
+  readonly encrypted?: true
+  /** The date around which the files from before the encryption expire. */
+  readonly plainUntil?: string
+}
 
 /**
  * `ageSeconds` is the time since the backup last had everything. A leader that has saved nothing
@@ -10,18 +16,16 @@ export type BackupSummary =
   /** No member has --backup-to. */
   | { readonly state: 'none' }
   /** The leader has not answered yet, or runs release 0.4.0, which does not ask. */
-  | {
+  | (Encryption & {
       readonly state: 'unchecked'
       readonly ageSeconds?: number
-      readonly encrypted?: true
       /** The leader cannot save, so it will not answer either. */
       readonly failing?: true
-    }
-  | {
+    })
+  | (Encryption & {
       readonly state: 'restorable' | 'refused'
       readonly ageSeconds: number
-      readonly encrypted?: true
-    }
+    })
 
 /** Returns undefined for etcd, and unless the facts show it. */
 export function backupSummary({ servers }: ClusterFacts): BackupSummary | undefined {
@@ -34,7 +38,7 @@ export function backupSummary({ servers }: ClusterFacts): BackupSummary | undefi
   const unchecked = { state: 'unchecked', ...(failing && { failing }) } as const
   if (backup !== undefined) {
     const ageSeconds = Math.round(backup.lagSeconds)
-    const details = backup.isEncrypted ? ({ ageSeconds, encrypted: true } as const) : { ageSeconds }
+    const details = { ageSeconds, ...encryptionOf(backup) }
     if (backup.isRestorable === undefined) return { ...unchecked, ...details }
     return { state: backup.isRestorable ? 'restorable' : 'refused', ...details }
   }
@@ -43,11 +47,19 @@ export function backupSummary({ servers }: ClusterFacts): BackupSummary | undefi
   return hasSeenAll && seen.every(({ isQuorate }) => isQuorate) ? { state: 'none' } : undefined
 }
 
+function encryptionOf({ isEncrypted, plainUntilMs }: BackupFacts): Encryption {
+  if (!isEncrypted) return {}
+  if (plainUntilMs === undefined) return { encrypted: true }
+  return { encrypted: true, plainUntil: new Date(plainUntilMs).toISOString().slice(0, 10) }
+}
+
 export function backupSummaryText(summary: BackupSummary): string {
   if (summary.state === 'none') return 'No backup: the members have no --backup-to.'
   if (summary.state === 'unchecked' && summary.failing) return 'Backup: FAILING.'
   const age = summary.state === 'restorable' ? `${summary.ageSeconds} s ago, ` : ''
-  return `Backup: ${age}${STATES[summary.state]}${summary.encrypted ? ', encrypted' : ''}.`
+  const { encrypted, plainUntil } = summary
+  const plain = plainUntil ? `, but earlier files stay in plain text until about ${plainUntil}` : ''
+  return `Backup: ${age}${STATES[summary.state]}${encrypted ? ', encrypted' : ''}${plain}.`
 }
 
 const STATES = {

@@ -201,6 +201,8 @@ export interface BackupFacts {
   /** Undefined until the leader has checked. */
   readonly isRestorable: boolean | undefined
   readonly isEncrypted?: boolean
+  /** Set while an encrypted backup still has earlier files in plain text. */
+  readonly plainUntilMs?: number | undefined
 }
 
 /** A background job of a member, such as its backup. */

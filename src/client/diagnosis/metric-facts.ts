@@ -38,6 +38,8 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
   const restorable = valueOf('quorate_backup_restorable')
   const isRestorable = restorable === undefined ? undefined : restorable === 1
   const isEncrypted = valueOf('quorate_backup_encrypted') === 1
+  const plainUntilMs =
+    1000 * (valueOf('quorate_backup_plain_until_timestamp_seconds') ?? 0) || undefined
   const folderShares = samplesOf(page, 'quorate_folder_quota_used_ratio').map(({ value }) =>
     Number(value),
   )
@@ -63,7 +65,10 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     standbyLagSeconds: valueOf('quorate_standby_lag_seconds'),
     syncs: syncsIn(valueOf),
     host: hostIn(page, valueOf),
-    backup: lagSeconds === undefined ? undefined : { lagSeconds, isRestorable, isEncrypted },
+    backup:
+      lagSeconds === undefined
+        ? undefined
+        : { lagSeconds, isRestorable, isEncrypted, plainUntilMs },
     hasBackupKey: valueOf('quorate_backup_has_key') === 1,
     backupKey: /^quorate_backup_key_info\{key="(\w+)"/m.exec(page)?.[1],
     missingKeys: [...page.matchAll(MISSING_KEYS)].map(([, key = '', seconds]) => {

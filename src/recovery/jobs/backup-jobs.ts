@@ -320,6 +320,13 @@ class BackupJobs {
     return isAlone && users.flat().length > 1
   }
 
+  /** Files outlast their period if backups have paused, or an old timeline remains. */
+  #plainUntilMs(): number | undefined {
+    const { isEncrypted, plainUntilMs } = this.#leader ?? {}
+    if (!this.#isWriter() || !isEncrypted || plainUntilMs === undefined) return undefined
+    return Math.max(plainUntilMs, this.#parts.server.view.wallMs())
+  }
+
   #registerMetrics(): void {
     const { view, metrics } = this.#parts.server
     const status = (): BackupStatus | undefined => (this.#isWriter() ? this.#status() : undefined)
@@ -332,6 +339,7 @@ class BackupJobs {
     registerBackupKeys(metrics.registry, {
       writing: () => this.#writingKey,
       locked: () => (this.#isWriter() ? (this.#leader?.locked ?? []) : []),
+      plainUntilMs: () => this.#plainUntilMs(),
     })
     const { restart, signature } = this.#parts
     registerBackupRisks(metrics.registry, () => ({

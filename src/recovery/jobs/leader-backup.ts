@@ -6,6 +6,7 @@ import { ContinuousBackup } from '../../backup/continuous/continuous-backup.ts'
 import { guardedStore } from '../../backup/stores/guarded-store.ts'
 import { ownFeed } from '../../backup/sources/own-feed.ts'
 import type { BackupSource, BackupStatus, RecorderStatus } from '../../backup/ports.ts'
+import { longestPeriodMs } from '../../backup/timelines/retention.ts'
 import type { BackupSettings } from '../../config/backup-settings.ts'
 import type { KeeperParts, RepositoryKeeper } from '../repository/repository-keeper.ts'
 import type { LockedPeriod } from './locked-states.ts'
@@ -24,6 +25,8 @@ export interface LeaderStatus {
   readonly backup: BackupStatus | undefined
   readonly verdict: RestoreVerdict
   readonly isEncrypted?: boolean | undefined
+  /** The Unix time at which the files from before the encryption should have expired. */
+  readonly plainUntilMs?: number | undefined
   readonly locked?: readonly LockedPeriod[] | undefined
   /** The first reason why the backup is failing. */
   readonly problem: string | undefined
@@ -72,8 +75,10 @@ export class LeaderBackup {
     const verdict = isDoubtful ? CHECKING : checked
     const refusal = verdict.kind === 'refused' ? verdict.reason : undefined
     const isEncrypted = this.#parts.store.keys?.isEncrypted()
-    const locked = this.#recording?.check.locked
-    return { backup, verdict, isEncrypted, locked, problem: failure ?? refusal }
+    const { locked, lastPlainMs } = this.#recording?.check.retained ?? {}
+    const plainUntilMs =
+      lastPlainMs && lastPlainMs + longestPeriodMs(this.#parts.settings.retention)
+    return { backup, verdict, isEncrypted, plainUntilMs, locked, problem: failure ?? refusal }
   }
 
   /** Lets `run` end once it has saved all that the member has, or has tried for a few seconds. */

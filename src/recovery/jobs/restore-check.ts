@@ -14,7 +14,7 @@ import type { BackupReport } from '../../codec/generated/quoratepb.ts'
 import { surveyRepository } from '../repository/repository-survey.ts'
 import type { RepositoryName } from '../repository/repository-texts.ts'
 import type { MemberPort } from '../ports.ts'
-import { lockedPeriods, type LockedPeriod } from './locked-states.ts'
+import { retainedStates, type RetainedStates } from './locked-states.ts'
 import { keyProblem, restoreProblem, type Outlook, type RestoreProblem } from './restore-problem.ts'
 
 export type RestoreVerdict =
@@ -44,7 +44,7 @@ export class RestoreCheck {
   readonly #reports = new Map<string, BackupReport>()
   readonly #memberKeys = new Map<string, readonly string[]>()
   #hasWarnedOfPlainText = false
-  #locked: readonly LockedPeriod[] = []
+  #retained: RetainedStates = { locked: [] }
   #verdict: RestoreVerdict = CHECKING
   /** The verdict is about this chain, these members and these keys. */
   #subject = { chainId: '', members: '', keys: '', held: '' }
@@ -60,8 +60,8 @@ export class RestoreCheck {
     return isOutdated && this.#verdict.kind === 'restorable' ? CHECKING : this.#verdict
   }
 
-  get locked(): readonly LockedPeriod[] {
-    return this.#locked
+  get retained(): RetainedStates {
+    return this.#retained
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -111,12 +111,13 @@ export class RestoreCheck {
 
   async #findLocked(outlook: Outlook): Promise<void> {
     const { store, member } = this.#parts
-    const known = this.#locked
+    const known = this.#retained
     // Keep the previous result if an old file is unreadable: the newest state may still be
     // restorable.
-    this.#locked = await lockedPeriods(store, outlook, this.#memberKeys).catch(() => known)
-    for (const period of this.#locked) {
-      if (known.some((one) => one.key === period.key && one.member === period.member)) continue
+    this.#retained = await retainedStates(store, outlook, this.#memberKeys).catch(() => known)
+    for (const period of this.#retained.locked) {
+      if (known.locked.some((one) => one.key === period.key && one.member === period.member))
+        continue
       const advice = 'keep it in --backup-key-file until they have expired'
       void member.log('warn', `${keyPeriodText(period)}, which ${period.member} lacks; ${advice}`)
     }

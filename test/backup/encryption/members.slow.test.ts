@@ -22,6 +22,8 @@ import { NEW, OLD, writeKeys, type KeyLine } from './key-files.ts'
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
+const WEEK_MS = 7 * 24 * 3_600_000
+
 /** The members start without a key. */
 async function startSite(context: TestContext, size: number) {
   const folder = bed.temporaryDirectory()
@@ -84,6 +86,10 @@ test.concurrent('members turn encryption on and change the key one at a time, an
   for (const member of [second, last]) writeKeys(keyFileOf(member), NEW, OLD)
   await saved(second, revision)
   await restorable(second)
+  const later = await bed.runQuorate(['doctor', '--endpoints', second.endpoint])
+  const [, date = ''] =
+    /encrypted, but .* plain text until about (\S+)\./.exec(later.child.output) ?? []
+  expect(Math.round((Date.parse(date) - Date.now()) / WEEK_MS)).toBe(4)
   await cluster.killAll()
 
   const names = readdirSync(repository)

@@ -10,6 +10,7 @@ import type { RunningBackup } from '../../../../src/recovery/jobs/backup-jobs.ts
 import { MemberBackup } from '../../../../src/recovery/jobs/member-backup.ts'
 import type { MemberCalls } from '../../../../src/recovery/ports.ts'
 import type { MemberServer } from '../../../../src/server/server.ts'
+import { MemoryStore } from '../../../backup/memory-store.ts'
 import { MemberClient } from './member-client.ts'
 import type { DrillProcess } from './process.ts'
 import type { Stage } from './stage.ts'
@@ -34,6 +35,8 @@ export function startBackupThread(parts: ThreadParts, member: MemberCalls): Runn
     clock: thread,
     source: { ...remoteSource(client), saveSnapshot: (path) => saveSnapshot(client, path) },
     member: thread.remote(process, member),
+    // A machine has one mount, so a former repository looks empty.
+    openFormer: async () => new MemoryStore(),
     readMemory: async () => undefined,
     newId: () => stage.hex(8),
     newToken: () => stage.hex(16),
