@@ -41,7 +41,11 @@ new PeerMetrics('8e9e05c52164694d').register(registry)
 new Datacenters(view.applier.store, view.wallMs).register(registry)
 view.metrics.process = new ProcessMetrics(registry)
 registerRestorable(registry, () => true)
-registerBackupKeys(registry, { writing: () => undefined, locked: () => [] })
+registerBackupKeys(registry, {
+  writing: () => undefined,
+  locked: () => [],
+  plainUntilMs: () => undefined,
+})
 registerBackupRisks(registry, () => ({
   hasOwnRepository: false,
   needsSameUrls: false,

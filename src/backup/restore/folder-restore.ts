@@ -14,7 +14,7 @@ import {
 } from '../../server/etcd-files/etcd-restore.ts'
 import type { AddHistory } from '../../server/etcd-files/etcd-state.ts'
 import { staleListingText, type BackupStore } from '../stores/backup-store.ts'
-import { endMsOf, headOf, readCatalog } from '../chain/catalog.ts'
+import { endMsOf, readCatalog } from '../chain/catalog.ts'
 import type { RestoreNote } from '../chain/timeline-names.ts'
 import { usersEntry } from '../chain/ledger.ts'
 import { DamagedPlan } from '../chain/plan-reader.ts'
@@ -24,7 +24,7 @@ import type { BackupTarget } from '../chain/restore-plan.ts'
 import { latestNote, membersSince, readNotes, type MemberNote } from '../ownership/member-notes.ts'
 import { readMove } from '../ownership/move-note.ts'
 import { ownershipOf, placeBid } from '../ownership/ownership.ts'
-import { ownersOf, REPOSITORY_RECORD, readIntactRecord } from '../ownership/repository-record.ts'
+import { REPOSITORY_RECORD, readIntactRecord } from '../ownership/repository-record.ts'
 import { chooseBump, type BumpEvidence } from './restore-bump.ts'
 import { leaveRestoreNote } from '../ownership/restore-note.ts'
 
@@ -43,8 +43,8 @@ export interface FolderRestoreOptions
      */
     readonly onRestored: (note: RestoreNote | undefined, clusterId: string) => Promise<void>
   }
-  /** No other member is restored, so the revision can be raised beyond every earlier restore. */
-  readonly isFirstMember?: boolean | undefined
+  /** Restores the backup of a standby or of a fenced cluster too. */
+  readonly allowsSplitBrain?: boolean | undefined
   /** The new cluster will run beside the original, so the repository is only read. */
   readonly isCopy?: boolean | undefined
   /** Derives the new cluster's ids from its token with this suffix. */
@@ -89,6 +89,7 @@ export async function restoreFolder(
       throw error
     })
     plan = planOf(point, evidence, found, history.checksum, options)
+    refuseRerun(evidence.memberNotes, plan.identity)
     const {
       revisionMs: _revisionMs,
       readUntilMs: _readUntilMs,
@@ -103,7 +104,8 @@ export async function restoreFolder(
   const restored = await build(read, { ...options, file, bumpRevision: 0, identityOf }, logger)
   if (!restored.ok) return { ...restored, damage }
   assert(plan !== undefined, 'a restore reads its point')
-  for (const text of warningsAbout(point, plan, evidence.memberNotes)) warn(text)
+  if (latestNote(evidence.memberNotes, plan.clusterId) !== undefined)
+    warn("this member's cluster has already run, so start it only to join the others")
   if (options.isDryRun !== true && options.isCopy !== true && options.unattended === undefined) {
     await recordRestore(store, point, plan, options, warn).catch((error: unknown) => {
       warn(`the new cluster's backups will not be linked to their origin: ${reasonOf(error)}`)
@@ -112,34 +114,27 @@ export async function restoreFolder(
   return { ...restored, ...plan }
 }
 
-function warningsAbout(
-  point: ChosenPoint,
-  { clusterId: newClusterId, saferBump }: ReturnType<typeof planOf>,
+/** Throws if the cluster that the backup names may have a counterpart that accepts writes. */
+function refuseSplitBrain(notes: readonly MemberNote[], { clusterId }: ChosenPoint): void {
+  const role = latestNote(notes, clusterId)?.role
+  if (role !== 'fenced' && role !== 'standby') return
+  const problem =
+    role === 'fenced'
+      ? 'its cluster was fenced for a promotion, so the standby may accept writes'
+      : 'it is the backup of a standby, whose source may accept writes'
+  throw new Error(`${problem}; once that cluster is gone for good, add --allow-split-brain`)
+}
+
+/** Throws if this very member has run. It would have forgotten its votes, and reuse revisions. */
+function refuseRerun(
   notes: readonly MemberNote[],
-): string[] {
-  const warnings: string[] = []
-  const role = latestNote(notes, point.clusterId)?.role
-  if (role === 'fenced')
-    warnings.push(
-      'this cluster was fenced for a promotion; do not start it if its standby has taken over',
-    )
-  if (role === 'standby')
-    warnings.push(
-      'this is the backup of a standby; the new cluster accepts writes, so its source must be gone',
-    )
-  const saved = headOf(point.catalog, newClusterId)?.last.end.revision
-  if (saved !== undefined || latestNote(notes, newClusterId) !== undefined) {
-    warnings.push(
-      `this cluster has already run${saved === undefined ? '' : `, up to revision ${saved}`}; ` +
-        'unless this member is to join it, restore with another --initial-cluster-token',
-    )
-  } else if (saferBump !== undefined) {
-    warnings.push(
-      'this backup has been restored before; if that cluster has served clients, restore with ' +
-        `--bump-revision ${saferBump}, so that no revision is used twice`,
-    )
-  }
-  return warnings
+  { clusterId, memberId }: RestoredIdentity,
+): void {
+  if (!notes.some((note) => note.clusterId === clusterId && note.memberId === memberId)) return
+  throw new Error(
+    'this member has already run after the same restore: if its cluster still runs, replace the ' +
+      'member instead; otherwise restore all members with another --bump-revision or --initial-cluster-token',
+  )
 }
 
 /** A damaged note or record does not stop it. */
@@ -147,7 +142,7 @@ async function chooseRestorePoint(
   store: BackupStore,
   options: FolderRestoreOptions,
 ): Promise<{ readonly point: ChosenPoint; readonly evidence: BumpEvidence }> {
-  const { unattended, isFirstMember } = options
+  const { unattended, allowsSplitBrain, isCopy, isDryRun } = options
   const isChosen = hasTarget(options) || unattended !== undefined
   // With a target, these files only refine the bump.
   const unlessChosen = (error: unknown): undefined => {
@@ -160,12 +155,15 @@ async function chooseRestorePoint(
   const { owner } = ownershipOf(record, catalog.names)
   const { notes = [] } = (await readNotes(store, catalog.names).catch(unlessChosen)) ?? {}
   const point = await choosePoint(store, options, catalog)
-  const highestElsewhere = unattended?.highestRevision ?? (isFirstMember === true ? 0 : undefined)
+  if (!allowsSplitBrain && !isCopy && !isDryRun) refuseSplitBrain(notes, point)
+  const highestElsewhere = unattended?.highestRevision
   const ageMs = unattended && unattended.wallMs - endMsOf(catalog)
-  const evidence = { catalog, memberNotes: notes, owners: ownersOf(owner), highestElsewhere, ageMs }
+  const evidence = { catalog, memberNotes: notes, highestElsewhere, ageMs }
   const successor = owner?.formerOwners.includes(point.clusterId) ? owner.owner : undefined
   const { elsewhere } = membersSince(notes, point.clusterId, successor)
-  const move = isChosen ? undefined : await readMove(store, catalog)
+  const { timeline, revision, timeMs = Infinity } = options
+  const wantsNewest = (timeline ?? revision) === undefined && timeMs > endMsOf(catalog)
+  const move = wantsNewest ? await readMove(store, catalog) : undefined
   if (move !== undefined) {
     throw new Error(
       `the cluster has moved its backup to ${move.location}, which has the later writes; to ` +
@@ -190,16 +188,13 @@ function planOf(
   state: PointState,
   digest: number,
   options: FolderRestoreOptions,
-): RestoredState & { readonly identity: RestoredIdentity; readonly saferBump: number | undefined } {
+): RestoredState & { readonly identity: RestoredIdentity } {
   const { revision, readUntilMs, revisionMs } = state
   // A copy must not get the id of a real restore, whose note would let it take over the repository.
   const copySuffix = options.isCopy === true ? ' copy' : ''
   const identityWith = (by: number): RestoredIdentity =>
     options.identityOf(fingerprintOf(timeline.clusterId, state, digest, by) + copySuffix)
-  const chosen = chooseBump(evidence, revision, identityWith)
-  const bumpRevision = options.bumpRevision ?? chosen.by
-  const isOwnChoice = options.bumpRevision === undefined && options.isCopy !== true
-  const saferBump = isOwnChoice ? chosen.safer : undefined
+  const bumpRevision = options.bumpRevision ?? chooseBump(evidence, revision, identityWith)
   const identity = identityWith(bumpRevision)
   const exact = { timeline: timeline.number, revision, timeMs: readUntilMs, bumpRevision }
   const { clusterId } = identity
@@ -209,7 +204,6 @@ function planOf(
     sourceRevision: revision,
     timeMs: timeMs ?? revisionMs,
     exact,
-    saferBump,
   }
 }
 

@@ -11,22 +11,10 @@ import type { MemberNote } from '../ownership/member-notes.ts'
 export interface BumpEvidence {
   readonly catalog: Catalog
   readonly memberNotes: readonly MemberNote[]
-  /** The clusters that own the repository, or have owned it. */
-  readonly owners: readonly string[]
-  /**
-   * Set if only one member is restored: the highest revision that the others' repositories know of.
-   */
-  readonly highestElsewhere: number | undefined
-  /** Set if the members restore by themselves: the time since the end of the backup. */
+  /** Set if the members restore by themselves: the highest revision in their repositories. */
+  readonly highestElsewhere?: number | undefined
+  /** Set in the same case: the time since the end of the backup. */
   readonly ageMs?: number | undefined
-}
-
-export interface Bump {
-  readonly by: number
-  /**
-   * A larger bump, if an earlier restore may have run without leaving a trace in the repository.
-   */
-  readonly safer: number | undefined
 }
 
 /** Covers a week of lost writes at 1,500 a second. */
@@ -42,8 +30,8 @@ export function chooseBump(
   evidence: BumpEvidence,
   revision: number,
   identityWith: (by: number) => RestoredIdentity,
-): Bump {
-  const { catalog, memberNotes, owners, highestElsewhere, ageMs = 0 } = evidence
+): number {
+  const { catalog, memberNotes, highestElsewhere = 0, ageMs = 0 } = evidence
   const startedOf = ({ clusterId }: RestoreNote): number =>
     memberNotes.filter((note) => note.clusterId === clusterId).length
 
@@ -53,18 +41,12 @@ export function chooseBump(
     const { clusterId, members } = identityWith(note.parent.bump)
     return clusterId === note.clusterId && members.length > Math.max(1, startedOf(note))
   })
-  if (shared.length > 0)
-    return { by: Math.max(...shared.map(({ parent }) => parent.bump)), safer: undefined }
+  if (shared.length > 0) return Math.max(...shared.map(({ parent }) => parent.bump))
 
-  const safest = bumpBeyond(Math.max(highestRevision(catalog), highestElsewhere ?? 0), revision)
+  // An earlier restore may have served clients without a backup, so every note counts.
+  const safest = bumpBeyond(Math.max(highestRevision(catalog), highestElsewhere), revision)
   const unrecorded = REVISIONS_PER_MS * Math.max(0, Math.round(ageMs))
-  if (highestElsewhere !== undefined) return { by: safest + unrecorded, safer: undefined }
-  // Scripts restore a backup again and again without starting it, and expect the same revision.
-  const notes = catalog.notes.filter(
-    (note) => startedOf(note) > 0 || owners.includes(note.clusterId),
-  )
-  const by = bumpBeyond(highestRevision({ ...catalog, notes }), revision)
-  return { by, safer: safest > by ? safest : undefined }
+  return safest + unrecorded
 }
 
 /** Returns the bump that takes `revision` far beyond `highest`. */

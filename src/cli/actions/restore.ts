@@ -47,6 +47,7 @@ interface Flags extends StoreOptions {
   readonly history?: number
   readonly dryRun?: boolean
   readonly copy?: boolean
+  readonly allowSplitBrain?: boolean
   readonly firstMember?: boolean
   readonly empty?: boolean
 }
@@ -126,7 +127,7 @@ async function restoreFile(
 
 async function restorePoint(location: string, flags: Flags): Promise<number> {
   const { rev: revision, at: timeMs, history: timeline, copy: isCopy } = flags
-  const { clusterId, bumpRevision } = flags
+  const { clusterId, bumpRevision, allowSplitBrain: allowsSplitBrain } = flags
   // The three together are the exact point that a restore prints for the other members.
   if (revision !== undefined && timeMs !== undefined && timeline === undefined)
     return fail('use --rev or --at, not both', 2)
@@ -135,7 +136,16 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
   if (typeof destination === 'string') return fail(destination, 2)
   const { restoreFolder } = await import('../../backup/restore/folder-restore.ts')
   const store = await openBackupStore(location, storeOptionsOf(flags))
-  const options = { ...destination, revision, timeMs, clusterId, timeline, bumpRevision, isCopy }
+  const options = {
+    ...destination,
+    revision,
+    timeMs,
+    clusterId,
+    timeline,
+    bumpRevision,
+    isCopy,
+    allowsSplitBrain,
+  }
   if (timeMs !== undefined && revision === undefined) showTime('--at', timeMs)
   const restored = await new Progress().during((progress) =>
     restoreFolder(store, { ...options, onRead: readingProgress(progress, 'restoring') }, LOGGER),
@@ -163,7 +173,12 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
   if (isCopy === true)
     warn('this is a copy: start it without --backup-to, or with a repository of its own')
   showOthers(
-    [location, ...wordsOf(point), ...(isCopy === true ? ['--copy'] : [])],
+    [
+      location,
+      ...wordsOf(point),
+      ...(isCopy === true ? ['--copy'] : []),
+      ...(allowsSplitBrain === true ? ['--allow-split-brain'] : []),
+    ],
     destination,
     flags,
   )

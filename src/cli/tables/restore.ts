@@ -116,6 +116,10 @@ export const RESTORE: CommandSpec = {
       help: 'make a second cluster, for a rehearsal or for staging; the backup is only read',
     },
     {
+      syntax: '--allow-split-brain',
+      help: 'restore a standby or a fenced cluster, although its counterpart may accept writes',
+    },
+    {
       syntax: '--first-member',
       help: 'create a cluster of this member alone; the others join it if they have --restore-if-empty or --rejoin-after-loss',
     },

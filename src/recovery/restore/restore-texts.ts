@@ -29,7 +29,7 @@ export interface Remedies {
 }
 
 export interface RestoreRemedies extends Remedies {
-  readonly toRestore: (state: ChosenState) => string
+  readonly toRestore: (state: ChosenState, ...flags: readonly string[]) => string
 }
 
 /** `flags` are those that `quorate restore` needs for this member. */
@@ -39,7 +39,8 @@ export function restoreRemedies(
 ): RestoreRemedies {
   const run = (...words: string[]): string =>
     `run ${commandText('restore', repository, ...words, ...flags)}`
-  const toRestore = (state: ChosenState): string => run(...flagsFor(state))
+  const toRestore = (state: ChosenState, ...more: readonly string[]): string =>
+    run(...flagsFor(state), ...more)
   return {
     toRestore,
     forTimeline: (timeline) => `to restore it, ${toRestore({ timeline })}`,
@@ -71,8 +72,10 @@ export function targetOf({ chosen, plan }: SavedState): ChosenState {
 export function roleText(
   { location }: RepositoryName,
   role: 'fenced' | 'standby',
-  restore: string,
+  state: ChosenState,
+  remedies: RestoreRemedies,
 ): string {
+  const restore = remedies.toRestore(state, '--allow-split-brain')
   if (role === 'fenced') {
     return (
       `the cluster in ${location} was fenced for the promotion of its standby, which may accept ` +

@@ -38,7 +38,8 @@ export async function stateToRestore(
   if (!(await isOwnBackup(store, survey, state.plan, member)))
     return foreignText(repository, survey, state, remedies)
   const role = latestNote(survey.notes, state.plan.clusterId)?.role
-  if (role === 'fenced' || role === 'standby') return roleText(repository, role, restore)
+  if (role === 'fenced' || role === 'standby')
+    return roleText(repository, role, targetOf(state), remedies)
   const move = await readMove(store, survey.catalog)
   if (move !== undefined && !isOffered(move, survey, offers)) {
     return (

@@ -55,7 +55,7 @@ export async function refusalToFound(
   const state = targetOf(survey.newest)
   const role = repository.note?.role
   if (role === 'fenced' || role === 'standby')
-    return `this member has no data: check --data-dir; ${roleText(parts.repository, role, remedies.toRestore(state))}`
+    return `this member has no data: check --data-dir; ${roleText(parts.repository, role, state, remedies)}`
   const { initialCluster } = parts.config
   const listed = new Set(initialCluster.ok ? initialCluster.members.map(({ name }) => name) : [])
   const unlisted = repository.note?.members.filter((name) => !listed.has(name)) ?? []

@@ -59,7 +59,7 @@ async function newFolder() {
 async function revisionAt(folder: string, time: string): Promise<string> {
   const { stdout, stderr } = await tryRestore(folder, '--at', `2025-03-01T${time}Z`)
   return (stderr + stdout.replace(/ with [^]*/, '')).replaceAll(
-    /2025-03-01T|cannot restore \S+ |^(--at means|this is the state|warning: this backup has been restored) .*\n/gm,
+    /2025-03-01T|cannot restore \S+ |^(--at means|this is the state) .*\n/gm,
     '',
   )
 }
@@ -126,6 +126,32 @@ describe('restore FOLDER', () => {
     expect((await tryRestore(folder)).stderr).toMatch(/b did not write here.* add --history 1/)
     await writeNote(store, { ...note, members: ['a'] })
     expect((await tryRestore(folder)).stdout).toContain('restored revision 4 ')
+  })
+
+  test.each(['fenced', 'standby'] as const)(
+    'restores a %s cluster only with a flag',
+    async (role) => {
+      const { folder, store } = await newFolder()
+      const member = { memberId: '00000000000000aa', name: 'a', members: ['a'], appliedIndex: 1 }
+      await writeNote(store, { ...member, clusterId: CHAIN.clusterId, role })
+      const stderr = expect.stringMatching(/may accept writes; .* --allow-split-brain\n$/)
+      expect(await tryRestore(folder, '--rev=3')).toMatchObject({ code: 1, stderr })
+      for (const flag of ['--allow-split-brain', '--copy', '--dry-run'])
+        expect(await tryRestore(folder, flag)).toMatchObject({ code: 0 })
+    },
+  )
+
+  test('does not create a member again that has run after the same restore', async () => {
+    const { folder, store } = await newFolder()
+    const { header } = await (await restore(folder)).client.ok('Maintenance.Status', {})
+    const hex = (id: string): string => BigInt(id).toString(16).padStart(16, '0')
+    const note = { clusterId: hex(header.cluster_id), name: 'a', members: ['a'], appliedIndex: 1 }
+    const again = () => tryRestore(folder, '--rev=4', '--bump-revision=1000000000')
+    await writeNote(store, { ...note, memberId: '00000000000000aa' })
+    expect(await again()).toMatchObject({ code: 0 })
+    await writeNote(store, { ...note, memberId: hex(header.member_id) })
+    const stderr = expect.stringContaining('this member has already run')
+    expect(await again()).toMatchObject({ code: 1, stderr })
   })
 
   test('restores despite a damaged record, and fails if the record cannot be read', async () => {

@@ -118,7 +118,12 @@ export class Operator {
     const { initialCluster, initialClusterToken } = this.#site.configOf(name)
     const members = initialCluster.ok ? initialCluster.members : []
     const identityOf = (suffix: string) => firstMember(name, members, initialClusterToken, suffix)
-    const options = { dataDirectory: '', bumpRevision: undefined, isFirstMember: true, identityOf }
+    const options = {
+      dataDirectory: '',
+      bumpRevision: undefined,
+      allowsSplitBrain: true,
+      identityOf,
+    }
     let data: RestoredData | undefined
     const build = buildInMemory(async (built) => void (data = built))
     const logger = this.#stage.logger('restore')
