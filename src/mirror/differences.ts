@@ -15,6 +15,8 @@ import type { KeyValue } from '../codec/generated/mvccpb.ts'
 /** A change without a value is a deletion. */
 export interface TargetChange {
   readonly key: Key
+  /** Set for the deletion of a range. */
+  readonly rangeEnd?: Key
   readonly value: Uint8Array | undefined
 }
 

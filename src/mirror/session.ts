@@ -7,6 +7,7 @@ import { watchOnce } from '../client/watch.ts'
 import { Backlog } from './backlog.ts'
 import { copySections, type CopiedPage } from './copy.ts'
 import { carryUsers, cutOver, type EqualState } from './cut-over.ts'
+import { withDeletedRanges } from './deleted-ranges.ts'
 import type { CopyPosition } from './position-key.ts'
 import type { CarriedUsers, CutoverSummary, SessionParts } from './options.ts'
 import { rangeUnder, readableKey, sourceRange } from './sections.ts'
@@ -126,14 +127,16 @@ export class ImportSession {
     let carried: CarriedUsers | string | undefined
     let wasInSync = false
     for (;;) {
-      const { changes, revision, changedAt, isPartial } = await backlog.take()
+      const step = await backlog.take()
+      const { changes, revision, changedAt, isPartial } = step
       if (changes.length > 0) {
         if (equal !== undefined)
           report('the source is still receiving writes: waiting for them to stop')
         equal = carried = undefined
         // A part of the repeated revision must not move the position back.
-        const reached = Math.max(changedAt, this.#writer.position.revision)
-        await this.#writer.write(changes, { revision: reached })
+        const copied = this.#writer.position.revision
+        const position = { revision: Math.max(changedAt, copied) }
+        await this.#writer.write(await withDeletedRanges(this.#parts, step, copied), position)
         metrics.countChanges(changes.length)
       }
       lag.reach(revision)

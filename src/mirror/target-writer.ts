@@ -143,8 +143,9 @@ function tooLargeText([first]: readonly RequestOpInput[]): string {
   return `${JSON.stringify(key)} is too large for the target: raise its --max-request-bytes`
 }
 
-function requestOf({ key, value }: TargetChange): RequestOpInput {
-  if (value === undefined) return { request: { case: 'requestDeleteRange', value: { key } } }
+function requestOf({ key, rangeEnd, value }: TargetChange): RequestOpInput {
+  if (value === undefined)
+    return { request: { case: 'requestDeleteRange', value: { key, rangeEnd } } }
   return { request: { case: 'requestPut', value: { key, value } } }
 }
 

@@ -165,6 +165,44 @@ describe('an import', () => {
     expect(await contentsOf(to!)).toEqual(wanted)
   })
 
+  test.each([
+    ['a folder', 30, 1, '', ''],
+    ['a folder that takes several responses', 300, 10_000, '', ''],
+    ['a renamed folder', 30, 1, 'a/', 'copy/a/'],
+  ])('deletes %s in one revision', async (_, count, keyBytes, prefix, destPrefix) => {
+    const [from, to] = [await open(startServer()), await open(startServer())]
+    const keys = Array.from({ length: count }, (_key, n) => `a/b/${n}`.padEnd(keyBytes, '.'))
+    await Promise.all(['a/a', ...keys].map((key) => put(from, key, '')))
+    const sections = [{ from: keyFromText(prefix), to: keyFromText(destPrefix) }]
+    const { lag } = start(from, to, { sections })
+    await until('the copy', () => lag.isInStep)
+    const copies = destPrefix || 'a/'
+    const range = (folder: string) => ({
+      key: Buffer.from(folder),
+      range_end: Buffer.from(`${folder.slice(0, -1)}0`),
+    })
+    const countAt = (revision: number) =>
+      to.client.ok('KV.Range', { ...range(copies), revision, count_only: true })
+    const first = Number((await countAt(0)).header.revision)
+    await from.client.ok('KV.DeleteRange', range('a/b/'))
+    await until('the deletion', async () => (await countAt(0)).count === '1')
+    const counts = new Set<number>()
+    for (let at = Number((await countAt(0)).header.revision); at >= first; at--)
+      counts.add(Number((await countAt(at)).count))
+    expect([...counts]).toEqual([1, count + 1])
+  })
+
+  test("keeps a key of the target's own in a folder that the source deletes", async () => {
+    const [from, to] = [await open(startServer()), await open(startServer())]
+    for (let n = 0; n < 30; n++) await put(from, `a/${n}`, '')
+    const { lag } = start(from, to)
+    await until('the copy', () => lag.isInStep)
+    await put(to, 'a/own', 'kept')
+    await from.client.ok('KV.DeleteRange', { key: Buffer.from('a/'), range_end: Buffer.from('a0') })
+    await until('the deletion', async () => Object.keys(await contentsOf(to)).length <= 1)
+    expect(await contentsOf(to)).toEqual({ 'a/own': 'kept' })
+  })
+
   test('stops without an error when it loses the position key to a cutover that is still running', async () => {
     const [from, to] = [await open(startServer()), await open(startServer())]
     await put(from, 'key', 'old')
