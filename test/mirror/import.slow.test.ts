@@ -181,14 +181,16 @@ describe('an import', () => {
       key: Buffer.from(folder),
       range_end: Buffer.from(`${folder.slice(0, -1)}0`),
     })
-    const countAt = (revision: number) =>
-      to.client.ok('KV.Range', { ...range(copies), revision, count_only: true })
-    const first = Number((await countAt(0)).header.revision)
+    const stateAt = async (revision: number) => {
+      const request = { ...range(copies), revision, count_only: true }
+      const { header, count: found } = await to.client.ok('KV.Range', request)
+      return { newest: Number(header.revision), keys: Number(found) }
+    }
+    const first = (await stateAt(0)).newest
     await from.client.ok('KV.DeleteRange', range('a/b/'))
-    await until('the deletion', async () => (await countAt(0)).count === '1')
+    await until('the deletion', async () => (await stateAt(0)).keys === 1)
     const counts = new Set<number>()
-    for (let at = Number((await countAt(0)).header.revision); at >= first; at--)
-      counts.add(Number((await countAt(at)).count))
+    for (let at = (await stateAt(0)).newest; at >= first; at--) counts.add((await stateAt(at)).keys)
     expect([...counts]).toEqual([1, count + 1])
   })
 

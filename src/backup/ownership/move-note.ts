@@ -4,7 +4,7 @@
  *
  *     .quorate-owner-NUMBER-NEWPLACE-TIME.moved
  *
- * Whoever takes the next owner number removes it with the other owner files. It also lapses if the
+ * The next owner removes it together with the other owner files. It also lapses if the
  * backup goes on, because it may have come from a copy of the cluster's volumes.
  */
 
