@@ -13,6 +13,7 @@ import { parseFlags } from './flag-forms.ts'
 import { Input } from './input.ts'
 import { handleOutputErrors } from './output-errors.ts'
 import { warn } from './output.ts'
+import { hideSecretsInTitle } from './process-title.ts'
 import { withRawBytes } from './raw-text.ts'
 
 /** Returns the exit code, or undefined if `words` name no command. */
@@ -20,6 +21,7 @@ export async function dispatch(words: readonly string[]): Promise<number | undef
   const { name, rest } = splitCommand(withRawBytes(words), Object.keys(COMMANDS))
   if (name === undefined) return undefined
   handleOutputErrors()
+  hideSecretsInTitle()
   // The completion scripts pass unfinished lines, whose flags must not be parsed.
   if (name === '__complete') return (await import('./completion/complete.ts')).complete(rest)
   const found = lookUp(COMMANDS, name)

@@ -13,7 +13,9 @@ if (major > 20 || (major === 20 && minor >= 19)) {
 }
 
 async function run(): Promise<void> {
-  // This comes first, because PID 1 of a container ignores SIGTERM and SIGINT until it has
+  // Without a listener, Node opens its debugger on this signal, for every user of the machine.
+  process.on('SIGUSR1', () => undefined)
+  // This comes early, because PID 1 of a container ignores SIGTERM and SIGINT until it has
   // handlers.
   const { guardExit } = await import('./runtime/process-exit.ts')
   guardExit()

@@ -9,6 +9,7 @@
 import { readFileSync, statSync, writeFile } from 'node:fs'
 import type { Logger } from '../base/ports.ts'
 import { handleOutputErrors } from '../cli/output-errors.ts'
+import { hideSecretsInTitle } from '../cli/process-title.ts'
 import { parseCommandLine, type Config } from '../config/config.ts'
 import { EXPOSED, exposedUrls } from '../config/exposure.ts'
 import type { Environment } from '../config/given-settings.ts'
@@ -57,6 +58,7 @@ export async function runServerCommand(
         await new Promise((resolve) => setImmediate(resolve))
         relaunch()
       }
+      hideSecretsInTitle()
       enlargeThreadPool()
       const log = await openServerLog(parsed.config)
       if (log === undefined) return

@@ -31,7 +31,6 @@ export class Shutdown {
     process.on('SIGTERM', stop)
     process.on('SIGINT', stop)
     process.on('SIGHUP', stopsOnHangUp(outputs) ? stop : reopen)
-    // Without a listener, Node starts its debugger on this signal.
     process.on('SIGUSR1', reopen)
   }
 
