@@ -25,6 +25,7 @@ import type { DialOptions } from './dial-options.ts'
 import { Dialer } from './dial.ts'
 import type { Keepalive } from './keepalive.ts'
 import { isAccepted, logIn, type UserPassword } from './login.ts'
+import { explainMemoryStop } from './memory-stop-errors.ts'
 import { isRefusal } from './refusals.ts'
 import { retrying } from './retries.ts'
 import { commandRule, isMemberFailure, isStaleLogin, type CallRule } from './retry-policy.ts'
@@ -100,7 +101,14 @@ export class EtcdClient implements Channel {
    * Makes a unary call with encoded messages, and retries it as `rule` allows. Throws a DialError
    * or a CallError; a write that fails may still have taken effect.
    */
-  call(path: string, request: Uint8Array, rule: CallRule = commandRule(path)): Promise<Uint8Array> {
+  call(path: string, request: Uint8Array, rule?: CallRule): Promise<Uint8Array> {
+    if (rule !== undefined) return this.#callBy(rule, path, request)
+    return this.#callBy(commandRule(path), path, request).catch((error: unknown) =>
+      explainMemoryStop(error, this.maintenance),
+    )
+  }
+
+  #callBy(rule: CallRule, path: string, request: Uint8Array): Promise<Uint8Array> {
     const { callTimeoutMs } = this.#options
     const { signal } = rule
     const calledMs = performance.now()

@@ -17,6 +17,11 @@ export function isMemoryStop(alarmId: string, alarm: number): boolean {
   return alarm === AlarmType.NOSPACE && alarmId.startsWith(PREFIX)
 }
 
+/** Whether there are NOSPACE alarms, and all of them end by themselves. */
+export function areMemoryStops(spaceAlarms: readonly { readonly memberId: string }[]): boolean {
+  return spaceAlarms.length > 0 && spaceAlarms.every(({ memberId }) => memberId.startsWith(PREFIX))
+}
+
 /**
  * Returns undefined if that member has been removed, or the alarm came with a restored snapshot.
  */

@@ -36,6 +36,8 @@ const REFUSAL_PATTERNS = {
   'auth-old-revision': /(?:etcdserver: revision of auth store|auth: revision in header) is old$/,
   /** Tells a server's own error from a failure of the connection or of a proxy. */
   'from-server': /^etcdserver:/,
+  /** `explainMemoryStop` adds this to the server's error. */
+  'memory-stop': /database space exceeded, because a member has run out of memory/,
   'message-too-large': /larger than max|the request has \d+ bytes/,
   'bad-value': /" breaks the schema "|^the schema ".*" is invalid: /,
   'folder-quota': /etcdserver: the folder ".*" would exceed its quota of /s,

@@ -70,7 +70,13 @@ export function isTemporary(error: unknown): boolean {
   if (error.renewsLogin || isMemberFailure(error)) return true
   // etcd leaves some failures unclassified, such as "raft proposal dropped" during an election.
   if (hasCode(error, STATUS.UNKNOWN, STATUS.CANCELLED, STATUS.INTERNAL)) return true
-  return isRefusal(error, 'too-many-requests', 'short-of-memory', 'auth-old-revision')
+  return isRefusal(
+    error,
+    'too-many-requests',
+    'short-of-memory',
+    'memory-stop',
+    'auth-old-revision',
+  )
 }
 
 /** The server refused the call without running it, and a new login may help. */

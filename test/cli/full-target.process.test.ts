@@ -1,6 +1,9 @@
 /** The commands that write many keys, when a folder or the whole cluster has no room for them. */
 
-import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { EtcdClient } from '../../src/client/etcd-client.ts'
+import { memoryStopOf } from '../../src/client/memory-stop.ts'
+import * as pb from '../../src/codec/generated/etcdserverpb.ts'
 import type { Server } from '../../src/embed.ts'
 import { builtEmbed } from '../console/built-embed.ts'
 import { base64, JsonClient } from '../console/json-client.ts'
@@ -117,6 +120,40 @@ describe('a stopped write', () => {
     await target.json.call('v3/maintenance/alarm', NOSPACE)
     expect((await target.run('quota set /f/ --bytes 1MB')).err).toMatch(caution)
     expect((await target.run('doctor')).out.match(caution)).toHaveLength(2)
+  })
+})
+
+describe('a memory stop', () => {
+  /** A member clears a stop that it does not need, so the client is shown an alarm as one. */
+  async function stop(): Promise<void> {
+    await target.json.call('v3/maintenance/alarm', NOSPACE)
+    const { call } = EtcdClient.prototype
+    const spy = vi.spyOn(EtcdClient.prototype, 'call')
+    onTestFinished(() => spy.mockRestore())
+    spy.mockImplementation(async function (this: EtcdClient, path, ...rest) {
+      const bytes = await call.call(this, path, ...rest)
+      if (path !== pb.MaintenanceService.alarm.path) return bytes
+      const { alarms } = pb.decodeAlarmResponse(bytes)
+      const stops = alarms.map((one) => ({ ...one, memberId: memoryStopOf(one.memberId) }))
+      return pb.encodeAlarmResponse({ alarms: stops })
+    })
+  }
+
+  test('makes put say that it passes, without advice to compact', async () => {
+    await stop()
+    const { code, err } = await target.run('put /f/a 1')
+    expect([code, err]).toEqual([1, expect.stringContaining('writes resume once it has room')])
+    expect(err).not.toContain('compact')
+  })
+
+  test('makes apply wait', async () => {
+    await stop()
+    const applied = target.run('apply /f/ - --format json --yes', '{"a":1}')
+    await expect
+      .poll(() => String(vi.mocked(process.stderr.write).mock.calls))
+      .toContain('waiting until writes resume')
+    await target.json.call('v3/maintenance/alarm', { ...NOSPACE, action: 'DEACTIVATE' })
+    expect([(await applied).code, await target.count()]).toEqual([0, 1])
   })
 })
 

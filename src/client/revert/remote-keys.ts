@@ -7,6 +7,8 @@ import { STATUS } from '../../rpc/status.ts'
 import { hasCode } from '../client-call.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { keyPages, type KeyPages, type WireRange } from '../key-pages.ts'
+import { waitForWrites } from '../memory-stop-errors.ts'
+import { isRefusal } from '../refusals.ts'
 import { limitedRetries, type Retries } from '../retries.ts'
 import { isTemporary } from '../retry-policy.ts'
 import type { WritePort } from './guarded-writer.ts'
@@ -17,11 +19,18 @@ const ATTEMPTS = 14
 export class RemoteKeys implements WritePort {
   readonly #client: EtcdClient
   readonly #signal: AbortSignal | undefined
+  readonly #onMemoryStop: (() => void) | undefined
+  /** The transactions in flight share one wait. */
+  #stopEnded: Promise<boolean> | undefined
 
-  /** Once `signal` aborts, reads fail at their next page, and no more writes are sent. */
-  constructor(client: EtcdClient, signal?: AbortSignal) {
+  /**
+   * Once `signal` aborts, reads fail at their next page, and no more writes are sent.
+   * `onMemoryStop` runs when the writes start to wait for the end of a memory stop.
+   */
+  constructor(client: EtcdClient, signal?: AbortSignal, onMemoryStop?: () => void) {
     this.#client = client
     this.#signal = signal
+    this.#onMemoryStop = onMemoryStop
   }
 
   range(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {
@@ -29,8 +38,23 @@ export class RemoteKeys implements WritePort {
   }
 
   async txn(request: pb.TxnRequestInput): Promise<pb.TxnResponse> {
-    this.#signal?.throwIfAborted()
-    return this.#client.kv.txn(request)
+    for (;;) {
+      this.#signal?.throwIfAborted()
+      try {
+        return await this.#client.kv.txn(request)
+      } catch (error) {
+        if (!isRefusal(error, 'memory-stop')) throw error
+        if (!(await (this.#stopEnded ??= this.#outlastStop()))) throw error
+      }
+    }
+  }
+
+  /** A wait that fails is kept, so that the remaining writes fail at once. */
+  async #outlastStop(): Promise<boolean> {
+    this.#onMemoryStop?.()
+    const hasEnded = await waitForWrites(this.#client.maintenance, this.#signal)
+    if (hasEnded) this.#stopEnded = undefined
+    return hasEnded
   }
 
   retries(): Retries {

@@ -6,7 +6,11 @@
 import { prefixRange, type KeyRange } from '../../../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../../../base/key.ts'
 import { reasonOf } from '../../../base/reason.ts'
+import { MEMORY_STOP_CAUSE } from '../../../client/memory-stop-errors.ts'
+import { areMemoryStops } from '../../../client/memory-stop.ts'
 import { withRoomAdvice } from '../../../client/no-room.ts'
+import { isRefusal } from '../../../client/refusals.ts'
+import { AlarmType } from '../../../codec/generated/etcdserverpb.ts'
 import { isWritten, type Difference } from '../../../client/revert/differences.ts'
 import { revert, type RevertOutcome } from '../../../client/revert/revert.ts'
 import { RoomForecast } from '../../../client/revert/room-forecast.ts'
@@ -126,7 +130,11 @@ export async function revertStep(
     })
   } catch (thrown) {
     if (!(thrown instanceof StatusError)) throw thrown
-    error = reasonOf(withRoomAdvice(thrown, step))
+    const isStop =
+      isRefusal(thrown, 'no-space') && areMemoryStops(ports.applier.alarms.list(AlarmType.NOSPACE))
+    error = isStop
+      ? `${thrown.message}, ${MEMORY_STOP_CAUSE}`
+      : reasonOf(withRoomAdvice(thrown, step))
     next = request.key('after')
   }
   // A repeated step finds the same keys again, and must not count them twice.
