@@ -82,14 +82,16 @@ test('shows a restricted user nothing about other keys', async () => {
   await expect(summary(nobody)).rejects.toThrow('user name is empty')
 })
 
-test('says when a compaction has removed the start of the period', async () => {
+test('says when a compaction has cut the period, and lists the changes that it has kept', async () => {
   await using own = await builtEmbed().startServer()
   const client = new JsonClient(own.endpoints[0] ?? '')
+  for (const key of ['early', 'gone']) await client.put(key, '1')
+  await client.call('v3/kv/deleterange', { key: base64('gone') })
   for (const value of ['1', '2', '3']) await client.put('k', value)
-  await client.call('v3/kv/compaction', { revision: 3 })
+  await client.call('v3/kv/compaction', { revision: 6 })
   const response = await summary(client, '', { withinMs: 600_000 })
   expect(response).toMatchObject({ start: 'compacted', startTime: expect.any(Number) as number })
-  expect(linesOf(response.groups[0] as KeyChanges)).toEqual(['k: 2 → 3, , 1'])
+  expect(linesOf(response.groups[0] as KeyChanges)).toEqual(['k: 2 → 3, , 2', 'early:  → 1, , 1'])
 })
 
 test('names every writer of a key, in the summary and in its own history', async () => {

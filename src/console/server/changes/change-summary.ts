@@ -74,10 +74,12 @@ export function summarizeChanges(
 function startOf({ applier: { store, stamps }, time }: Ports, sinceMs: number | undefined): Start {
   const oldest = Math.max(store.compactedRevision, 0)
   const startTime = stamps.timeOf(oldest) ?? null
-  const whole = { after: oldest, start: oldest > 1 ? 'compacted' : 'exact', startTime } as const
-  if (sinceMs === undefined) return whole
+  const cut = { start: oldest > 1 ? 'compacted' : 'exact', startTime } as const
+  // A compaction keeps each key's last change, which is listed while its time is known.
+  const lastUnstamped = Math.min(oldest, (stamps.blocks()[0]?.[0] ?? Infinity) - 1)
+  if (sinceMs === undefined) return { ...cut, after: lastUnstamped }
   const { result, earliestRevision: after } = findRevision(stamps, store, sinceMs - 1, time.nowMs())
-  if (result === Result.COMPACTED) return whole
+  if (result === Result.COMPACTED) return { ...cut, after: Math.max(after, lastUnstamped) }
   if (result === Result.FOUND) return { after, start: 'exact', startTime: null }
   const start = result === Result.FUTURE ? 'future' : 'unknown'
   return { after, start, startTime: null }
@@ -169,7 +171,7 @@ class Summary {
       ...this.#origin(main),
       users: this.#usersOf(changed),
       before: before ? excerptOf(before, offset, main - 1) : null,
-      after: after ? excerptOf(after, offset, main) : null,
+      after: after ? excerptOf(after, offset, Math.max(main, store.compactedRevision)) : null,
       skipsStart: offset > 0,
       isLeased: newest !== undefined && leaseOf(newest) !== 0n,
     }

@@ -21,7 +21,7 @@ export interface KeyQuery {
   readonly ranges: readonly KeyRange[]
   readonly after: number
   readonly busyAfter: number
-  /** The caller pins this revision. It is at most `after`. */
+  /** The caller pins this revision. */
   readonly compacted: number
   readonly limit: number
 }
@@ -46,8 +46,12 @@ export async function changedKeys(
   yieldTurn: Yield,
 ): Promise<ChangedKeys> {
   const visitAll = async (visit: (key: Key, entries: KeyIndex) => number): Promise<void> => {
+    const visitKept = (key: Key, entries: KeyIndex): number =>
+      firstReadable(entries, query.compacted) < countUpTo(entries, Infinity)
+        ? visit(key, entries)
+        : 1
     for (const range of query.ranges) {
-      await visitChanged(index, range, () => query.after, visit, yieldTurn)
+      await visitChanged(index, range, () => query.after, visitKept, yieldTurn)
     }
   }
   const deletedAt = new Map<number, number>()
@@ -81,9 +85,10 @@ export async function changedKeys(
 function latestChange(key: Key, entries: KeyIndex, { after, compacted }: KeyQuery): ChangedKey {
   const at = countUpTo(entries, Infinity) - 1
   const { main, sub, version, created } = entryAt(entries, at)
-  const hasPrevious = version !== 1 && at > firstReadable(entries, compacted)
-  const previous = hasPrevious ? entryAt(entries, at - 1) : undefined
-  return { key, main, sub, version, created, previous, count: countAfter(entries, after) }
+  const first = firstReadable(entries, compacted)
+  const previous = version !== 1 && at > first ? entryAt(entries, at - 1) : undefined
+  const count = Math.min(countAfter(entries, after), at + 1 - first)
+  return { key, main, sub, version, created, previous, count }
 }
 
 function countAfter(entries: KeyIndex, revision: number): number {

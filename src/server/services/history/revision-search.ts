@@ -64,8 +64,11 @@ export function findRevision(
   }
   if (earliest === latest && latest >= compacted) return found(Result.FOUND, latest, latest)
   const known = firstRun(later, (run) => run.last >= Math.max(compacted, latest) && isLater(run))
-  if (latest < compacted) return found(Result.COMPACTED, latest, latest, known?.timeMs)
-  return found(Result.UNKNOWN, Math.max(earliest, compacted), latest, known?.timeMs)
+  if (latest >= compacted)
+    return found(Result.UNKNOWN, Math.max(earliest, compacted), latest, known?.timeMs)
+  // A compaction keeps each key's last change, so a search for changes must start before it.
+  const older = lastRun(stamps.blocks(), (run) => run.last <= latest && run.timeMs <= timeMs)
+  return found(Result.COMPACTED, older?.last ?? 1, latest, known?.timeMs)
 }
 
 function found(result: Result, earliest: number, latest: number, knownTimeMs = 0): FoundRevision {
