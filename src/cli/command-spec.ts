@@ -63,7 +63,10 @@ export interface CommandSpec extends Described {
   readonly flags?: readonly FlagSpec[]
   /** The values of `--write-out`. The flag is ignored if this is undefined, and absent if empty. */
   readonly formats?: readonly Format[]
-  /** etcdctl ignores surplus arguments of this command, so they only cause a warning. */
+  /**
+   * Surplus arguments only cause a warning, because etcdctl ignores them. Set it only where no
+   * argument could be meant to choose the keys, the value or the server.
+   */
   readonly ignoresExtraArgs?: boolean
   /** The command calls no server: it accepts the connection flags and ignores them. */
   readonly isOffline?: boolean

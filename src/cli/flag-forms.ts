@@ -9,7 +9,6 @@
 
 import { Option, type Command } from 'commander'
 import { parseBoolean, splitListProblem, visible } from '../config/texts.ts'
-import { warn } from './output.ts'
 
 export class CommandFlag extends Option {
   /** `--no-password` is a switch of its own, not the negation of `--password`. */
@@ -104,10 +103,6 @@ function readVariables(command: Command, given: Set<Option>, rejectsConflicts: b
       command.error(`error: both ${option.long} and ${variable} are set; remove one of them`)
     }
     if (given.has(option) || value === '') return []
-    if (option.isBoolean() && !rejectsConflicts && parseBoolean(value) === undefined) {
-      warn(`quorate: ignoring ${variable}, which is neither true nor false`)
-      return []
-    }
     if (option.isBoolean()) switchValue(command, variable, value)
     return plainForm(command, { option, value }, [])
   })

@@ -6,14 +6,16 @@ import { closeSync, openSync, writeFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { Child, cleanEnvironment } from '../support/processes/child-process.ts'
 import { freePort } from '../support/processes/free-port.ts'
-import { serverCommand } from '../support/programs/programs.ts'
+import { PATIENT_TIMEOUTS } from '../support/patience.ts'
+import { findProgram, isMissing, serverCommand, suiteName } from '../support/programs/programs.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { runInProcess } from './in-process.ts'
 
 const HAS_IPV6 = networkInterfaces()['lo']?.some(({ address }) => address === '::1') === true
+const SCRIPT = findProgram('script')
 const [NODE, ...PROGRAM] = serverCommand()
 
 const bed = new TestBed()
@@ -50,9 +52,66 @@ describe('an endpoint', () => {
   })
 })
 
-test('put stores empty input as an empty value, and --ignore-value ignores a given value', async () => {
-  expect([await run('put e'), await run('put e 1 --ignore-value')]).toEqual(['OK\n', 'OK\n'])
-  expect(await run('get e')).toBe('e\n\n')
+test.for([
+  ['put k', 'standard input is empty'],
+  ['put k hello world', 'too many arguments'],
+  ['put k new --ignore-value', '--ignore-value takes no value'],
+  ['get k l m', 'too many arguments'],
+  ['defrag 10.0.0.2:2379', 'too many arguments'],
+  ['endpoint health 10.0.0.2:2379', 'too many arguments'],
+] as const)('"%s" is refused, because a part of it would be lost', async ([line, reason]) => {
+  expect(await run(line)).toMatch(new RegExp(`${reason}[^]*exit 2$`))
+  expect(await run('get k')).toBe('k\nv\n')
+})
+
+test('put stores an empty argument, and a list ignores a surplus one', async () => {
+  expect([await run('put e '), await run('get e')]).toEqual(['OK\n', 'e\n\n'])
+  expect(await run('lease list all')).toBe(
+    'found 0 leases\nquorate: ignoring extra arguments: all\n',
+  )
+})
+
+test('a switch in a variable must be true or false', async () => {
+  const env = { ETCDCTL_ENDPOINTS: `127.0.0.1:${port}`, ETCDCTL_INSECURE_TRANSPORT: 'no' }
+  const { code, stderr } = await runInProcess(['get', 'k'], '', env)
+  expect([code, stderr]).toEqual([2, expect.stringContaining('expected true or false')])
+})
+
+describe('del with two keys', () => {
+  const WARNING = 'deleting all keys from "r/a" up to "r/c" in 2 seconds'
+  const count = (): Promise<string> => run('get r/ --prefix --count-only')
+  beforeEach(async () => {
+    for (const key of ['r/a', 'r/b', 'r/c']) await run(`put ${key} 1`)
+  })
+
+  test.for([
+    ['del r/a r/c', ''],
+    ['txn', '\ndel r/a r/c\n\n\n'],
+  ] as const)('warns before it deletes their range, in "%s"', async ([line, stdin]) => {
+    const env = { ETCDCTL_ENDPOINTS: `127.0.0.1:${port}` }
+    const { code, stderr } = await runInProcess(line.split(' '), stdin, env)
+    expect([code, stderr, await count()]).toEqual([0, expect.stringContaining(WARNING), '1\n'])
+  })
+
+  test('does not warn with --range', async () => {
+    expect(await run('del r/a r/c --range')).toBe('2\n')
+  })
+
+  test.skipIf(isMissing(SCRIPT)).for([
+    ['n', 1, '3\n'],
+    ['y', 0, '1\n'],
+  ] as const)(
+    suiteName('asks on a terminal, and obeys "%s"', SCRIPT),
+    async ([answer, code, left]) => {
+      const line = `${NODE} ${PROGRAM.join(' ')} del r/a r/c --endpoints=127.0.0.1:${port}`
+      const options = { stdin: '', holdsStdin: true, env: PATIENT_TIMEOUTS }
+      const terminal = bed.track(new Child('script', ['-qec', line, '/dev/null'], options))
+      await terminal.waitForOutput(/To skip this question/)
+      terminal.write(`${answer}\n`)
+      expect([(await terminal.waitForExit()).code, await count()]).toEqual([code, left])
+      expect(String(terminal.stdout)).toContain('Delete 2 keys from "r/a" up to "r/c"? [y/N]')
+    },
+  )
 })
 
 test.for([

@@ -121,6 +121,17 @@ function commonTests(): void {
     expect(out).toBe('db:\n  host: a\n  port: 2\nz: 3\n')
   })
 
+  test('an export fails for a folder without keys, unless that folder is optional', async () => {
+    await put('/o/all/a', '1')
+    for (const folders of [['/o/typo'], ['/o/all', '/o/typo'], ['/o/typo', '--optional=/o/all']]) {
+      const { code, out, err } = await quorate('export', ...folders)
+      expect([code, out]).toEqual([1, ''])
+      expect(err).toContain('no keys below /o/typo/; if that is fine, add --optional /o/typo/')
+    }
+    const optional = await quorate('export', '/o/all', '/o/canary/', '--optional', '/o/canary')
+    expect(optional).toEqual({ code: 0, out: 'a: 1\n', err: '' })
+  })
+
   test('an export of any bytes applies to another folder as a copy without the leased keys', async () => {
     for (const [key, value] of Object.entries(ODD_VALUES)) await put(`/from/${key}`, value)
     await putLeased('/from/session', '')
@@ -156,12 +167,13 @@ describe('with Quorate', () => {
       code: 0,
       out: 'Nothing to change.\n',
     })
-    for (const source of [[empty], [cut], ['--from-prefix', '/typo/']]) {
-      const { code, err } = await quorate('apply', '/p/', ...source, '--prune', '--yes')
-      expect([code, err]).toEqual([
-        1,
-        expect.stringMatching(/would delete \d of the folder's 4 keys.*--force/),
-      ])
+    expect(await quorate('apply', '/p/', cut, '--prune', '--yes')).toMatchObject({
+      code: 1,
+      err: expect.stringMatching(/would delete 3 of the folder's 4 keys.*--force/),
+    })
+    for (const source of [[empty], [empty, '--prune'], ['--from-prefix', '/typo/']]) {
+      const { code, err } = await quorate('apply', '/p/', ...source, '--yes')
+      expect([code, err]).toEqual([1, expect.stringMatching(/the source has no keys.*--force/)])
     }
     await mustSucceed(quorate('apply', '/p/', file('half.env', 'a=1\nb=2\n'), '--prune', '--yes'))
     expect(await contents('/p/')).toEqual({ a: '1', b: '2' })

@@ -119,16 +119,39 @@ test('history keeps binary, huge and multi-line values on one short line', async
   expect((await run('history odd -w json')).length).toBeGreaterThan(2_400_000)
 })
 
-test('history masks a secret on a terminal, unless asked, and never in a pipe', async () => {
-  for (const value of ['one', 'two'])
-    expect(await run(`put db/password hunter-${value}`)).not.toMatch(FAILED)
-  expect(await run('del db/password')).not.toMatch(FAILED)
-  expect(await run('history db/password')).toContain('hunter-one → hunter-two')
-  const { isTTY } = process.stdout
-  onTestFinished(() => void (process.stdout.isTTY = isTTY))
-  process.stdout.isTTY = true
-  expect(await run('history db/password')).toMatch(/deleted\n.*set to ••••••\n.*created ••••••\n$/)
-  expect(await run('history db/password --show-secrets')).toContain('hunter-one → hunter-two')
+test.for([false, true])(
+  'history and revert mask secrets unless asked; terminal: %s',
+  async (isTerminal) => {
+    await using own = await builtEmbed().startServer()
+    // The second secret ends far behind the part of its value that a row shows.
+    const url = (word: string): string => `db://ann:${word}${'x'.repeat(2000)}@host`
+    for (const word of ['hunter1', 'hunter2']) {
+      expect(await run(`put db/password ${word}`, '', own)).not.toMatch(FAILED)
+      expect(await run(`put db/url ${url(word)}`, '', own)).not.toMatch(FAILED)
+    }
+    const { isTTY } = process.stdout
+    onTestFinished(() => void (process.stdout.isTTY = isTTY))
+    process.stdout.isTTY = isTerminal
+    for (const line of ['history db/ --prefix', 'revert db/ --prefix --rev 3 --dry-run']) {
+      const masked = await run(line, '', own)
+      expect(masked).not.toContain('hunter')
+      expect(masked).toMatch(/db\/password .*••••••/)
+      expect(masked).toMatch(/db\/url .*\(a secret changed\)/)
+      expect(await run(`${line} --show-secrets`, '', own)).toMatch(/hunter\d"? → "?hunter\d/)
+    }
+  },
+)
+
+test('history --since lists a change that a compaction has kept, if it is recent enough', async () => {
+  await using own = await builtEmbed().startServer()
+  expect(await run('put c/old 1', '', own)).not.toMatch(FAILED)
+  const time = await moment()
+  for (const line of ['put c/new 1', 'put other 1', 'put other 2', 'compaction 5'])
+    expect(await run(line, '', own)).not.toMatch(FAILED)
+  const keysSince = async (since: string) =>
+    (await run(`history c/ --prefix --since ${since}`, '', own)).match(/c\/\w+/g)
+  expect(await keysSince('1d')).toEqual(['c/new', 'c/old'])
+  expect(await keysSince(time)).toEqual(['c/new'])
 })
 
 test('history pages through one large revision, up to --limit', async () => {

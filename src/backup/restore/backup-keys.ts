@@ -39,8 +39,6 @@ export interface ChangesOptions extends BackupKeysOptions {
   /** Leaves out the changes that are certainly older. */
   readonly sinceMs?: number | undefined
   readonly limit?: number | undefined
-  /** 0 means whole values. */
-  readonly maxValueBytes: number
 }
 
 type Author = Pick<Change, 'timeMs' | 'user' | 'origin'>
@@ -87,9 +85,9 @@ export async function readBackupChanges(
     snapshotMs ??= boundMs
   }
   const collect = inRange(range, (key, record, revision, subRevision) => {
-    const { value: whole, version, lease } = decodeKeyValue(record)
-    const data = Buffer.from(whole.subarray(0, options.maxValueBytes || undefined))
-    const value = version === 0 ? undefined : { data, totalBytes: whole.length, lease }
+    const { value: view, version, lease } = decodeKeyValue(record)
+    const data = Buffer.from(view)
+    const value = version === 0 ? undefined : { data, totalBytes: data.length, lease }
     const stamp = stamps.get(revision) ?? { timeMs: 0, user: '', origin: UNKNOWN }
     changes.push({
       key,

@@ -57,7 +57,7 @@ export async function rangeInBackup(
 
 export async function* changesInBackup(
   from: string,
-  query: WireRange & { readonly limit: number | undefined; readonly maxValueBytes: number },
+  query: WireRange & { readonly limit: number | undefined },
   flags: FromFlags & { readonly since?: number },
 ): AsyncGenerator<Omit<ChangesResponse, 'header'>, void> {
   const { changes, compactRevision } = await reading(flags, (options) =>

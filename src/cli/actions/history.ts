@@ -20,7 +20,6 @@ import {
   diffLines,
   hasSeveralLines,
   maskedValue,
-  masksOnScreen,
   SECRET_CHANGED,
   type DiffFlags,
 } from '../revert/value-diff.ts'
@@ -36,13 +35,13 @@ type HistoryInvocation = Invocation<RangeArgs, HistoryFlags>
 
 /** A line shows this many characters of a value. */
 const SHOWN_LENGTH = 32
-/** Without diffs, the server sends this much of each value. */
-const PREVIEW_BYTES = 1024
 /** The characters that are shown before the first difference between two values. */
 const CONTEXT_LENGTH = 12
 /** A longer cell does not widen its column. */
 const COLUMN_MAX = 48
 const HEADINGS = ['TIME', 'REVISION', 'USER', 'KEY', 'CHANGE']
+const ONLY_KEPT =
+  "earlier rows show only each key's last change, and may be older if their time is unknown"
 const PLAIN = /^[^\s"\\\p{C}]+$/u
 
 const { REQUEST, LEASE_EXPIRY } = pb.Change_Origin
@@ -54,12 +53,12 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
   const range = rangeOf(args, flags)
   const from = backupOf(flags)
   if (flags.since !== undefined) showTime('--since', flags.since)
-  const maxValueBytes = isJson || showsDiffs(flags) ? 0 : PREVIEW_BYTES
   const widths = HEADINGS.map(() => 0)
   let count = 0
   let compacted = 0
   let isAbridged = false
-  const query = { ...range, limit: flags.limit, maxValueBytes }
+  // It asks for whole values, because a part of a secret may not be recognized as one.
+  const query = { ...range, limit: flags.limit }
   const pages =
     from === undefined
       ? changePages(client, { ...query, afterRevision: await startOf(invocation) })
@@ -70,7 +69,7 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
         ? changes.map(jsonOf).map(harmlessJson)
         : pageLines(changes, count === 0, widths, flags),
     )
-    isAbridged ||= maxValueBytes > 0 && changes.some(hidesChange)
+    isAbridged ||= !isJson && !showsDiffs(flags) && changes.some(hidesChange)
     count += changes.length
     compacted = more ? 0 : compactRevision
     if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain')
@@ -90,7 +89,7 @@ async function startOf({ flags: { since }, client }: HistoryInvocation): Promise
   const { result, earliestRevision, latestRevision } = found
   if (result === FUTURE) throw new Error(problemWith(found, since))
   if (result === FOUND) warnIfBeforeFirstWrite(latestRevision)
-  else if (result === COMPACTED) warn(problemWith(found, since))
+  else if (result === COMPACTED) warn(`${problemWith(found, since)}; ${ONLY_KEPT}`)
   else warn(`changes up to revision ${latestRevision} may be older than ${localTime(since)}`)
   return earliestRevision
 }
@@ -107,7 +106,7 @@ function pageLines(
   flags: DiffFlags,
 ): string[] {
   const headings = isFirst && changes.length > 0 ? [HEADINGS] : []
-  const cells = changes.map((change) => cellsOf(change, masksOnScreen(flags)))
+  const cells = changes.map((change) => cellsOf(change, !flags.showSecrets))
   return aligned([...headings, ...cells], widths).flatMap((row, at) => {
     const change = changes[at - headings.length]
     if (change === undefined || !needsDiff(change, flags)) return [row]
@@ -116,7 +115,7 @@ function pageLines(
 }
 
 function needsDiff(change: pb.Change, flags: DiffFlags): boolean {
-  const masks = masksOnScreen(flags)
+  const masks = !flags.showSecrets
   if (!showsDiffs(flags) || (masks && looksSecret(change.key))) return false
   const shown = masks ? maskedChange(change) : change
   const values = [shown.previous, shown.value].flatMap((value) => value?.data ?? [])
@@ -131,8 +130,7 @@ function hidesChange({ value, previous }: pb.Change): boolean {
   const old = decodeIfText(previous)
   const now = decodeIfText(value)
   if (old === undefined || now === undefined) return false
-  const isLong = Math.max(value.totalBytes, previous.totalBytes) > PREVIEW_BYTES
-  return isLong || differsAfter(old, now, excerptStart(old, now) + SHOWN_LENGTH)
+  return differsAfter(old, now, excerptStart(old, now) + SHOWN_LENGTH)
 }
 
 function cellsOf(change: pb.Change, masks: boolean): string[] {
@@ -196,11 +194,8 @@ function valueText(value: pb.Value, start = 0): string {
 }
 
 /** Returns undefined for a binary value. */
-function decodeIfText({ data, totalBytes }: pb.Value): string | undefined {
-  // The server may have cut the value inside a character.
-  const cuts = data.length < totalBytes ? [0, 1, 2, 3] : [0]
-  const whole = cuts.map((cut) => data.subarray(0, data.length - cut)).find((part) => isUtf8(part))
-  return whole === undefined || whole.includes(0) ? undefined : Buffer.from(whole).toString()
+function decodeIfText({ data }: pb.Value): string | undefined {
+  return isUtf8(data) && !data.includes(0) ? Buffer.from(data).toString() : undefined
 }
 
 /** Quotes text that is empty, or has spaces or characters that a terminal would act on. */

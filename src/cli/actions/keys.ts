@@ -40,12 +40,17 @@ export interface GetFlags extends RangeFlags, FromFlags {
 }
 
 export interface DelFlags extends RangeFlags {
+  readonly range?: boolean
   readonly prevKv?: boolean
 }
 
 export async function put(invocation: Invocation<PutArgs, PutFlags>): Promise<void> {
   const { args, flags, input } = invocation
   const piped = args[1] === undefined && !flags.ignoreValue ? await input.rest() : undefined
+  // A program that fails before it prints anything must not blank the value.
+  if (piped?.length === 0) {
+    throw new UsageError('standard input is empty; for an empty value, write "" after the key')
+  }
   const request = putRequest(args, flags, piped)
   await callAndPrint(invocation, pb.KVService.put, request, (response) => putLines(response, flags))
 }
@@ -56,8 +61,8 @@ export function putRequest(
   piped?: Uint8Array,
 ): pb.PutRequestInput {
   const { lease, prevKv, ignoreValue, ignoreLease } = flags
-  const given = text === undefined ? piped : bytesOfText(text)
-  const value = ignoreValue ? undefined : given
+  const value = text === undefined ? piped : bytesOfText(text)
+  if (ignoreValue && value !== undefined) throw new UsageError('--ignore-value takes no value')
   if (!ignoreValue && value === undefined) {
     throw new UsageError('the value is missing; write "" for an empty one')
   }
@@ -143,9 +148,16 @@ function bounds(name: string, min = 0, max = 0): [min: number, max: number] {
 
 export async function del(invocation: Invocation<RangeArgs, DelFlags>): Promise<void> {
   const { args, flags } = invocation
-  await callAndPrint(invocation, pb.KVService.deleteRange, delRequest(args, flags), (response) =>
+  const request = delRequest(args, flags)
+  if (mayMeanTwoKeys(args, flags))
+    await (await import('./range-warning.ts')).confirmRange(invocation, args)
+  await callAndPrint(invocation, pb.KVService.deleteRange, request, (response) =>
     delLines(response, flags),
   )
+}
+
+export function mayMeanTwoKeys([, end = '']: RangeArgs, { range }: DelFlags): boolean {
+  return end !== '' && range !== true
 }
 
 export function delRequest(args: RangeArgs, flags: DelFlags): pb.DeleteRangeRequestInput {

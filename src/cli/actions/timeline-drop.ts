@@ -13,7 +13,7 @@ import { reasonOf } from '../../base/reason.ts'
 import { instantText } from '../../client/local-time.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
-import { confirm } from '../revert/reviewed-write.ts'
+import { confirm } from '../question.ts'
 
 export async function dropTimeline(
   invocation: Invocation<unknown, { readonly yes?: boolean }>,

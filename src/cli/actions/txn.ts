@@ -11,8 +11,17 @@ import { splitWords, unquote } from '../formats/go-text.ts'
 import { print, type Line } from '../output.ts'
 import { bytesOfText, keyOfText } from '../raw-text.ts'
 import { parseDecimal, parseLeaseId } from '../value-parsers.ts'
-import { delLines, delRequest, getRequest, pairLines, putLines, putRequest } from './keys.ts'
-import { printLazily } from './request.ts'
+import {
+  delLines,
+  delRequest,
+  getRequest,
+  mayMeanTwoKeys,
+  pairLines,
+  putLines,
+  putRequest,
+} from './keys.ts'
+import { pauseBeforeRange } from './range-warning.ts'
+import { printLazily, type RangeArgs } from './request.ts'
 
 const LITERAL = /"(?:\\.|[^"\\])*"|`[^`]*`/.source
 const COMPARISON = new RegExp(`^(\\w+)\\(\\s*(${LITERAL})\\)\\s+(\\S+)\\s+(${LITERAL})`, 's')
@@ -28,7 +37,8 @@ export async function txn(
   specs: RequestSpecs,
 ): Promise<void> {
   const { client, flags, input } = invocation
-  const requestOf = (line: string): pb.RequestOpInput => parseRequest(line, specs)
+  const ranges: RangeArgs[] = []
+  const requestOf = (line: string): pb.RequestOpInput => parseRequest(line, specs, ranges)
   const readSection = async <Item>(
     prompt: string,
     parse: (line: string) => Item,
@@ -51,6 +61,7 @@ export async function txn(
     success: await readSection('success requests (get, put, del):', requestOf),
     failure: await readSection('failure requests (get, put, del):', requestOf),
   }
+  for (const args of ranges) await pauseBeforeRange(args)
   const response = await linearizableTxn(request, client.kv.txn)
   await printLazily(flags, pb.KVService.txn, pb.encodeTxnResponse(response), () => {
     const results = response.responses.flatMap((one) => ['', ...resultLines(one, flags)])
@@ -95,7 +106,8 @@ function targetOf(field: string, text: string): pb.CompareInput | undefined {
   }
 }
 
-function parseRequest(line: string, specs: RequestSpecs): pb.RequestOpInput {
+/** Adds the bounds of a deletion that needs a warning to `ranges`. */
+function parseRequest(line: string, specs: RequestSpecs, ranges: RangeArgs[]): pb.RequestOpInput {
   const [word = '', ...words] = splitWords(line)
   const name = (['put', 'get', 'del'] as const).find((one) => word !== '' && one.startsWith(word))
   if (name === undefined) throw new UsageError(`invalid request: ${line}; use put, get or del`)
@@ -108,6 +120,7 @@ function parseRequest(line: string, specs: RequestSpecs): pb.RequestOpInput {
     case 'get':
       return { request: { case: 'requestRange', value: getRequest(args, command.opts()) } }
     case 'del':
+      if (mayMeanTwoKeys(args, command.opts())) ranges.push(args)
       return { request: { case: 'requestDeleteRange', value: delRequest(args, command.opts()) } }
   }
 }

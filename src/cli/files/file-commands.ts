@@ -15,10 +15,10 @@ import type { PlacedKeys } from '../../transfer/formats.ts'
 import { rangeOf } from '../actions/request.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
+import { confirm } from '../question.ts'
 import { keyOfText } from '../raw-text.ts'
-import { listLines, previewLines } from '../revert/revert-text.ts'
+import { listLines, previewLines, shellBytes } from '../revert/revert-text.ts'
 import {
-  confirm,
   EXIT_KEYS_LEFT,
   revertLine,
   review,
@@ -30,12 +30,20 @@ import {
 import { SHOWN } from '../revert/tally.ts'
 import type { DiffFlags } from '../revert/value-diff.ts'
 import { checkFolders, rulesOf } from './folder-schemas.ts'
-import { folderOf, inFile, readFolders, sourceOf, type KeySourceFlags } from './key-sources.ts'
+import {
+  folderOf,
+  inFile,
+  noKeysText,
+  readFolders,
+  sourceOf,
+  type KeySourceFlags,
+} from './key-sources.ts'
 import { writeLocal, type LocalFormat } from './local-files.ts'
 
 interface ExportFlags {
   readonly format?: LocalFormat
   readonly output?: string
+  readonly optional?: readonly string[]
 }
 
 interface FileFlags extends DiffFlags, KeySourceFlags {
@@ -68,7 +76,11 @@ export async function exportFolder({
   flags,
   client,
 }: Invocation<readonly [folders: readonly string[]], ExportFlags>): Promise<void> {
-  const keys = await readFolders(client, folders.map(folderOf))
+  const optional = flags.optional?.map(folderOf) ?? []
+  const keys = await readFolders(client, folders.map(folderOf), (folder) => {
+    if (optional.includes(folder)) return
+    throw new Error(`${noKeysText(folder)}; if that is fine, add --optional ${shellBytes(folder)}`)
+  })
   await inFile(flags.output, () => writeLocal(keys.entries, flags.output, flags.format))
 }
 
@@ -94,6 +106,9 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
     throw new UsageError('the file takes standard input, so confirm with --yes')
   }
   const goal = await goalOf(invocation, flags.prune === true)
+  if (goal.count + goal.source.skipped.size === 0 && !flags.force) {
+    throw new Error('nothing was changed: the source has no keys; if that is right, add --force')
+  }
   const reviewed = await reviewFolder(invocation, goal)
   const { counts, keyCount, total, refused } = reviewed
   printReview(invocation, reviewed)
@@ -194,7 +209,7 @@ function printReview({ args, flags }: FileInvocation, reviewed: FolderReview): v
   const others = reviewed.counts.leased - blocked.size
   if (others > 0) warn(`leaving ${keysText(others)} ${live}`)
   const lines = [
-    ...previewLines(reviewed, { ...flags, create: 'add', masksRows: !flags.showSecrets }),
+    ...previewLines(reviewed, { ...flags, create: 'add' }),
     ...listLines(
       `Cannot write ${keysText(blocked.size)} ${live}`,
       blocked.size,

@@ -33,11 +33,12 @@ export function folderOf(prefix: string): string {
 
 /**
  * Reads folders at one revision, by the names below them. A later folder's key replaces an earlier
- * one.
+ * one. `onEmpty` gets each folder without keys.
  */
 export async function readFolders(
   client: EtcdClient,
   folders: readonly string[],
+  onEmpty: (folder: string) => void,
 ): Promise<FileKeys> {
   const remote = new RemoteKeys(client)
   const keys = new FileKeys()
@@ -58,11 +59,15 @@ export async function readFolders(
         }
       }
     })
-    if (count === 0) warn(`there are no keys below ${keyText(keyOfText(folder))}`)
+    if (count === 0) onEmpty(folder)
   }
   if (leased > 0) warn(`skipping ${keysText(leased)} ${liveStateText(folders[0] ?? '')}`)
   keys.entries.sort(byKey)
   return keys
+}
+
+export function noKeysText(folder: string): string {
+  return `there are no keys below ${keyText(keyOfText(folder))}`
 }
 
 export async function sourceOf({
@@ -76,7 +81,7 @@ export async function sourceOf({
   if (path === undefined) {
     if (source === undefined) throw new UsageError('name a file, or a folder with --from-prefix')
     if (flags.profile !== undefined) throw new UsageError('--profile needs a file')
-    return placeKeys(await readFolders(client, [source]), folder)
+    return placeKeys(await readFolders(client, [source], () => warn(noKeysText(source))), folder)
   }
   if (path.endsWith('/') && !existsSync(path)) {
     throw new Error(

@@ -11,11 +11,11 @@ import { visible } from '../../config/texts.ts'
 import { rangeOf } from '../actions/request.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
+import { confirm } from '../question.ts'
 import { keyOfText } from '../raw-text.ts'
 import { pastOf, type Past, type PastFlags } from './past.ts'
 import { keyText, listLines, previewLines } from './revert-text.ts'
 import {
-  confirm,
   EXIT_KEYS_LEFT,
   revertLine,
   review,
@@ -24,7 +24,7 @@ import {
   type Review,
 } from './reviewed-write.ts'
 import { SHOWN } from './tally.ts'
-import { masksOnScreen, type DiffFlags } from './value-diff.ts'
+import type { DiffFlags } from './value-diff.ts'
 
 interface RevertFlags extends PastFlags, DiffFlags {
   readonly prefix?: boolean
@@ -77,7 +77,7 @@ function reviewLines({ args, flags }: RevertInvocation, past: Past, reviewed: Re
   const leaving = `Leaving ${keysText(counts.leased)} ${liveStateText(args[0])}, then or now`
   return [
     heading,
-    ...previewLines(reviewed, { ...flags, masksRows: masksOnScreen(flags) }),
+    ...previewLines(reviewed, flags),
     ...listLines(leaving, counts.leased, leased.slice(0, 3)),
     ...reviewed.refused.linesOf('too-large', 'Cannot write'),
     ...reviewed.refused.linesOf('bad-value', 'Cannot write'),

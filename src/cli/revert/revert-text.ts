@@ -31,8 +31,6 @@ const SIGNS = { restore: '+', change: '~', delete: '-' } as const
 export interface PreviewStyle extends DiffFlags {
   /** The verb that the preview uses for a key that will be created. */
   readonly create?: 'restore' | 'add'
-  /** Masks secrets in the rows. Only `showSecrets` reveals those in a line diff. */
-  readonly masksRows: boolean
 }
 
 export function previewLines({ counts, samples }: Preview, style: PreviewStyle): string[] {
@@ -87,27 +85,26 @@ interface Summary {
 
 /** Returns the text for the key's row, and then the lines below it. */
 function valueLines({ key, past, now }: Difference, style: PreviewStyle): string[] {
-  const isSecret = !style.showSecrets && looksSecret(key)
-  if (isSecret && style.masksRows) return [MASK]
+  if (!style.showSecrets && looksSecret(key)) return [MASK]
   const { text, needsDiff } =
     past === undefined || now === undefined
       ? valueSummary((past ?? now)?.value ?? Buffer.of(), style)
       : changeSummary(now.value, past.value, style)
-  return needsDiff && !isSecret ? [text, ...diffLines(now?.value, past?.value, style)] : [text]
+  return needsDiff ? [text, ...diffLines(now?.value, past?.value, style)] : [text]
 }
 
-function valueSummary(value: Uint8Array, { masksRows, full = false }: PreviewStyle): Summary {
-  const shown = masksRows ? maskedValue(value) : value
+function valueSummary(value: Uint8Array, { showSecrets, full = false }: PreviewStyle): Summary {
+  const shown = showSecrets ? value : maskedValue(value)
   return { text: excerpt(shown, 0), needsDiff: full && shown.length > VALUE_BYTES }
 }
 
 function changeSummary(before: Uint8Array, after: Uint8Array, style: PreviewStyle): Summary {
-  const old = style.masksRows ? maskedValue(before) : before
-  const wanted = style.masksRows ? maskedValue(after) : after
+  const old = style.showSecrets ? before : maskedValue(before)
+  const wanted = style.showSecrets ? after : maskedValue(after)
   const isCut = Math.max(old.length, wanted.length) > VALUE_BYTES
   const start = isCut ? excerptStart(old, wanted) : 0
   const end = Math.min(excerptEnd(old, start), excerptEnd(wanted, start))
-  const isSecretChanged = style.masksRows && changesSecret(before, after)
+  const isSecretChanged = !style.showSecrets && changesSecret(before, after)
   const prefersDiff = style.full || (process.stdout.isTTY && hasSeveralLines(after))
   return {
     text: `${excerpt(old, start)} → ${excerpt(wanted, start)}${isSecretChanged ? SECRET_CHANGED : ''}`,

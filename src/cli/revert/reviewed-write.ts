@@ -3,7 +3,6 @@
 import type { Key } from '../../base/key.ts'
 import { grouped, keysText } from '../../base/amounts.ts'
 import { reasonOf } from '../../base/reason.ts'
-import { UsageError } from '../../base/usage-error.ts'
 import type { KeyPages, WireRange } from '../../client/key-pages.ts'
 import { lacksRoom, withRoomAdvice, type BulkWriter } from '../../client/no-room.ts'
 import { isTemporary } from '../../client/retry-policy.ts'
@@ -31,6 +30,7 @@ import { SHOWN, Tally } from './tally.ts'
 /** The most errors of schemas that a review keeps. */
 const PROBLEMS_MAX = 1000
 export const EXIT_KEYS_LEFT = 3
+const MEMORY_STOP_NOTE = 'a member has run out of memory; waiting until writes resume'
 
 const TLS_SWITCHES = {
   insecureTransport: '--insecure-transport',
@@ -118,15 +118,6 @@ export function warnOfRoom({ needs }: Review): void {
   for (const warning of needs.flatMap(roomWarnings)) warn(visible(warning))
 }
 
-export async function confirm({ input }: Invocation<unknown>, question: string): Promise<void> {
-  if (!process.stdin.isTTY) {
-    throw new UsageError('nothing was changed; without a terminal, confirm with --yes')
-  }
-  // Standard output may be redirected.
-  process.stderr.write(`${question} [y/N] `)
-  if (!/^y(es)?$/i.test((await input.line()).trim())) throw new Error('nothing was changed')
-}
-
 /** Returns the exit code. */
 export async function writeReviewed(
   { client }: Invocation<unknown>,
@@ -136,7 +127,7 @@ export async function writeReviewed(
 ): Promise<number> {
   const { range, compare = differencesOf } = goal
   const stop = new AbortController()
-  const keys = new RemoteKeys(client, stop.signal)
+  const keys = new RemoteKeys(client, stop.signal, () => warn(MEMORY_STOP_NOTE))
   const start = (await keys.range({ key: range.key, countOnly: true })).header?.revision ?? 0
   const pages = compare({
     past: goal.pages(keys),

@@ -51,11 +51,6 @@ export function differsAfter<Unit>(a: ArrayLike<Unit>, b: ArrayLike<Unit>, end: 
   return false
 }
 
-/** `history` and `revert` leave the rows in a pipe unmasked, because scripts read their values. */
-export function masksOnScreen({ showSecrets, full }: DiffFlags): boolean {
-  return !showSecrets && Boolean(full || process.stdout.isTTY)
-}
-
 export function hasSeveralLines(value: Uint8Array): boolean {
   return value.subarray(0, -1).includes(0x0a)
 }

@@ -119,7 +119,6 @@ export const AUTH_COMMANDS: CommandTable = {
         args: [ROLE, { ...PERMISSION, parse: (text) => text.toUpperCase() }, KEY, RANGE_END],
         flags: RANGE_FLAGS,
         formats: WITH_FIELDS,
-        ignoresExtraArgs: true,
         load: async () => (await roles()).grantPermission,
       },
       'revoke-permission': {
@@ -127,7 +126,6 @@ export const AUTH_COMMANDS: CommandTable = {
         args: [ROLE, KEY, RANGE_END],
         flags: RANGE_FLAGS,
         formats: WITH_FIELDS,
-        ignoresExtraArgs: true,
         load: async () => (await roles()).revokePermission,
       },
     },

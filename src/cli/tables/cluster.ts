@@ -37,7 +37,6 @@ const STATUS: CommandSpec = {
   summary: "Print each server's version, size and role",
   flags: [CLUSTER],
   formats: TABULAR,
-  ignoresExtraArgs: true,
   load: async () => (await endpoints()).status,
 }
 
@@ -86,7 +85,6 @@ export const CLUSTER_COMMANDS: CommandTable = {
         summary: 'Check that each server can read and has no alarm',
         flags: [CLUSTER],
         formats: TABULAR,
-        ignoresExtraArgs: true,
         load: async () => (await endpoints()).health,
       },
       status: STATUS,
@@ -97,7 +95,6 @@ export const CLUSTER_COMMANDS: CommandTable = {
           { syntax: '--rev <revision>', help: 'hash up to this revision', parse: parseInt64 },
         ],
         formats: TABULAR,
-        ignoresExtraArgs: true,
         load: async () => (await endpoints()).hashKv,
       },
     },
@@ -174,7 +171,6 @@ export const CLUSTER_COMMANDS: CommandTable = {
   defrag: {
     summary: "Free each server's unused disk space",
     flags: [CLUSTER],
-    ignoresExtraArgs: true,
     load: async () => (await endpoints()).defrag,
   },
   downgrade: {

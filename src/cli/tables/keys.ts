@@ -30,7 +30,8 @@ const REVISION_FILTERS = Object.entries({
 export const KEY_COMMANDS = {
   put: {
     summary: 'Write a key',
-    details: 'Put -- before a key or value that starts with a dash.',
+    details:
+      'Quote a value that has spaces, and put -- before a key or value that starts with a dash.',
     args: [
       { ...KEY, help: 'the key to write' },
       { syntax: '[value]', help: 'read from standard input if omitted' },
@@ -42,7 +43,6 @@ export const KEY_COMMANDS = {
       { syntax: '--ignore-lease', help: 'keep the current lease' },
     ],
     formats: WITH_FIELDS,
-    ignoresExtraArgs: true,
     flagBeatsVariable: true,
     load: async () => (await keys()).put,
   },
@@ -69,7 +69,6 @@ export const KEY_COMMANDS = {
       ...fromFlags('the keys'),
     ],
     formats: WITH_FIELDS,
-    ignoresExtraArgs: true,
     flagBeatsVariable: true,
     load: async () => (await keys()).get,
   },
@@ -94,7 +93,7 @@ export const KEY_COMMANDS = {
     flags: [
       ...RANGE_FLAGS,
       { syntax: '--prev-kv', help: 'print the deleted keys and values' },
-      { syntax: '--range', help: 'no effect; etcdctl pauses without it' },
+      { syntax: '--range', help: 'delete a range without a question or a pause' },
     ],
     formats: WITH_FIELDS,
     flagBeatsVariable: true,

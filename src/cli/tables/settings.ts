@@ -74,6 +74,12 @@ export const SETTINGS_COMMANDS = {
         kind: 'file',
       },
       FORMAT,
+      {
+        syntax: '--optional <folder>',
+        help: 'let this one of the folders have no keys; may be repeated',
+        kind: 'key',
+        parse: (folder, earlier: readonly string[] = []) => [...earlier, folder],
+      },
     ],
     ...OWN,
     load: async () => (await files()).exportFolder,
@@ -96,7 +102,10 @@ export const SETTINGS_COMMANDS = {
     flags: [
       ...SOURCE.flags,
       { syntax: '--prune', help: 'also delete the keys that the file lacks' },
-      { syntax: '--force', help: 'let --prune shrink the folder by more than half' },
+      {
+        syntax: '--force',
+        help: 'accept a source without keys, and let --prune shrink the folder by more than half',
+      },
       { syntax: '--dry-run', help: 'only show the difference' },
       { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
     ],

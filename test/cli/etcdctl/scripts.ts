@@ -46,7 +46,7 @@ const KEYS: Step[] = [
   ...inFormats('put p% 1'),
   ...inFormats('put k2 % --prev-kv'),
   ...inFormats('put k2 % --prev-kv --hex'),
-  ...['put', "put '' v", 'put k 1 surplus', 'put -- -k -v', 'put k -- --v', 'put k -v'],
+  ...['put', "put '' v", 'put k 1', 'put -- -k -v', 'put k -- --v', 'put k -v'],
   ...[
     'put leased 1 --lease abc',
     'put leased 1 --lease=0ABC --prev-kv -w json',
@@ -78,7 +78,6 @@ const KEYS: Step[] = [
       'k1 k3',
       'k3 k1',
       "k1 ''",
-      'k1 k3 surplus',
       'k3 --from-key --limit=3',
       'k1 --rev 2',
       'k1 --rev=-1',
