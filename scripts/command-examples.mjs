@@ -33,7 +33,7 @@ export const EXAMPLES = [
   'quorate lease timetolive 7d7ba2e1f2680b05 --keys',
   'quorate lease list',
   'quorate lease keep-alive 7d7ba2e1f2680b05',
-  'quorate lock nightly --wait 0 --stop-on-loss -- ./report.sh',
+  'quorate lock nightly --wait 0 -- ./report.sh',
   'quorate elect scheduler worker-a',
   'quorate service run --name web --port 8080 --check http://127.0.0.1:8080/ -- node app.js',
   'quorate service register --name db --port 5432 --check tcp://127.0.0.1:5432',

@@ -23,8 +23,6 @@ export interface Launch {
 export interface ProgramExit {
   /** The exit code as a shell reports it, which is 128 plus the signal's number after a signal. */
   readonly code: number
-  /** The number of the signal that has killed the program, or 0. */
-  readonly killedBy: number
 }
 
 export interface StartedProgram {
@@ -39,7 +37,7 @@ export type LaunchReport =
   | { readonly kind: 'exited'; readonly exit: ProgramExit }
 
 export function exitBySignal(killedBy: number): ProgramExit {
-  return { code: 128 + killedBy, killedBy }
+  return { code: 128 + killedBy }
 }
 
 /** Rejects if the program cannot start. */
@@ -56,7 +54,7 @@ export async function spawnProgram(launch: Launch): Promise<StartedProgram> {
   }
   const exit = once(child, 'exit').then(([code, signal]) =>
     signal === null
-      ? { code: code as number, killedBy: 0 }
+      ? { code: code as number }
       : exitBySignal(constants.signals[signal as NodeJS.Signals]),
   )
   return { pid: child.pid, exit }

@@ -1,5 +1,5 @@
 /**
- * `lock --stop-on-loss`: runs a program that must be gone before its lease can expire. Counting
+ * Runs the program of `lock`, which must be gone before its lease can expire. Counting
  * from the last renewal, it gets SIGTERM after 70% of the TTL and SIGKILL after 90%.
  */
 
@@ -7,6 +7,7 @@ import type { KeptLease } from '../client/locks/kept-lease.ts'
 import { onAbort } from '../client/signals.ts'
 import { hidesProcesses } from './process-table.ts'
 import { SupervisedProgram } from './supervised-program.ts'
+import { hasTerminal } from './terminal.ts'
 
 /**
  * The share of the TTL after which the program is stopped, passed as the lease's `trustedShare`. It
@@ -22,17 +23,23 @@ export type LockedRun =
   | { readonly kind: 'finished'; readonly code: number }
   | { readonly kind: 'lost'; readonly fate: string }
 
-/** Resolves once the program and its children have exited. */
+/**
+ * Resolves once the program has exited. After a loss, or with `includesChildren`, it waits for the
+ * program's children too.
+ */
 export async function runUntilLoss(
   command: readonly string[],
   variables: Readonly<Record<string, string>>,
   lease: KeptLease,
+  includesChildren: boolean,
 ): Promise<LockedRun> {
   let stopListening = (): void => undefined
   const program = new SupervisedProgram(command, {
     commandName: 'lock',
     variables,
-    includesChildren: true,
+    includesChildren,
+    // Only a session of its own shows which children a program has left behind.
+    keepsTerminal: !includesChildren && hasTerminal(),
     onStart: () => {
       stopListening = onAbort(lease.signal, () => program.terminate(graceMsOf(lease)))
     },

@@ -9,6 +9,8 @@ export interface ProcessEntry {
   readonly parent: number
   readonly group: number
   readonly session: number
+  /** In clock ticks. It tells a process from a later one with the same ID. */
+  readonly startTime: number
   /** True for a zombie. Zombies stay forever in a container that has no init process. */
   readonly hasExited: boolean
   /** The number of the signal that has killed a zombie, or 0. */
@@ -17,7 +19,16 @@ export interface ProcessEntry {
 }
 
 /** The numbers that proc(5) gives to the fields of /proc/PID/stat. */
-const FIELD = { state: 3, parent: 4, group: 5, session: 6, threads: 20, ignored: 33, status: 52 }
+const FIELD = {
+  state: 3,
+  parent: 4,
+  group: 5,
+  session: 6,
+  threads: 20,
+  start: 22,
+  ignored: 33,
+  status: 52,
+}
 const SIGTERM_BIT = 1 << (constants.signals.SIGTERM - 1)
 const SIGNAL_OF_STATUS = 0x7f
 
@@ -54,6 +65,7 @@ function readEntry(pid: number): ProcessEntry {
     parent: field(FIELD.parent),
     group: field(FIELD.group),
     session: field(FIELD.session),
+    startTime: field(FIELD.start),
     // A process also shows as a zombie when only its main thread has exited.
     hasExited: fields[0] === 'Z' && field(FIELD.threads) <= 1,
     killedBy: field(FIELD.status) & SIGNAL_OF_STATUS,

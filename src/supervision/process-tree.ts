@@ -1,7 +1,7 @@
 /**
- * Finds and signals the processes of a program that runs under a session leader: the members of
- * that session, and their descendants in other sessions. Without /proc, it can reach only the
- * process groups of the leader and of the program.
+ * Finds and signals the processes of a program that runs under a session leader: its descendants,
+ * and the members of the sessions that the leader and they have started. Without /proc, it can reach
+ * only the program, and the process groups that it or the leader has started.
  */
 
 import { listProcesses, type ProcessEntry } from './process-table.ts'
@@ -30,12 +30,17 @@ export class ProcessTree {
    * longer be found through its parent once that parent has exited.
    */
   #sessions: Set<number>
+  /** The start time of each process in the last scan. They too are remembered for that reason. */
+  #known = new Map<number, number>()
+  /** Whether the leader has stayed in the command's group, which holds other processes too. */
+  readonly #sharesGroup: boolean
   /** Remembered because the kernel may reuse the program's ID. */
   #isProgramGone = false
 
   constructor(leader: number, program: number) {
     this.leader = leader
     this.#program = program
+    this.#sharesGroup = sendSignal(-leader, 0) === 'gone'
     // The program's ID is that of a session if the program calls setsid.
     this.#sessions = new Set([leader, program])
   }
@@ -66,11 +71,15 @@ export class ProcessTree {
   }
 
   /**
-   * Signals the running processes, and returns them. It signals whole groups, which also reaches a
-   * child that was forked after the scan.
+   * Signals the running processes, and returns them. If it can, it signals whole groups, which also
+   * reaches a child that was forked after the scan.
    */
   signal(signal: NodeJS.Signals): TreeMember[] {
     const members = this.running()
+    if (this.#sharesGroup) {
+      for (const { pid } of members) sendSignal(pid, signal)
+      return members
+    }
     const groups = new Set(members.map(({ group }) => group))
     // The leader's group comes last, because the leader may be the caller.
     if (groups.delete(this.leader)) groups.add(this.leader)
@@ -80,14 +89,20 @@ export class ProcessTree {
 
   #trace(table: readonly ProcessEntry[]): ProcessEntry[] {
     const members = new Map<number, ProcessEntry>()
-    const isNewMember = ({ pid, parent, session }: ProcessEntry): boolean =>
-      !members.has(pid) && (this.#sessions.has(session) || members.has(parent))
+    const isNewMember = ({ pid, parent, session, startTime }: ProcessEntry): boolean =>
+      !members.has(pid) &&
+      (this.#sessions.has(session) ||
+        members.has(parent) ||
+        pid === this.leader ||
+        this.#known.get(pid) === startTime)
     for (let found = table.find(isNewMember); found; found = table.find(isNewMember)) {
       members.set(found.pid, found)
-      this.#sessions.add(found.session)
+      if (found.session === found.pid) this.#sessions.add(found.session)
     }
     // Empty sessions are forgotten, because the kernel may reuse their IDs.
-    this.#sessions = new Set([...members.values()].map(({ session }) => session))
+    const inUse = new Set([...members.values()].map(({ session }) => session))
+    this.#sessions = new Set([...this.#sessions].filter((session) => inUse.has(session)))
+    this.#known = new Map([...members.values()].map(({ pid, startTime }) => [pid, startTime]))
     return [...members.values()]
   }
 }

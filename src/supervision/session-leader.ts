@@ -1,6 +1,7 @@
 /**
  * The process that leads a program's session; session.ts starts it. The program cannot be the
- * leader itself, because a leader may call neither setsid nor setpgid.
+ * leader itself, because a leader may call neither setsid nor setpgid. For a program that shares
+ * the terminal, this process stays in the command's session.
  *
  * The leader starts the program and reports its exit to its own parent, the `quorate` command. If
  * that command dies, as from SIGKILL, the leader kills the program and its children.

@@ -1,4 +1,4 @@
-/** Starts a program in a new session, where Ctrl-C and signals to our group cannot reach it. */
+/** Starts a program under a session leader, which kills it if this process dies. */
 
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
@@ -12,15 +12,18 @@ export interface ProgramInSession extends StartedProgram {
   close(): Promise<void>
 }
 
-/** Rejects if the program cannot start. */
-export async function startInSession(launch: Launch): Promise<ProgramInSession> {
+/**
+ * Rejects if the program cannot start. In a new session, Ctrl-C and signals to our group cannot
+ * reach it.
+ */
+export async function startInSession(launch: Launch, isNew: boolean): Promise<ProgramInSession> {
   // This is the file's name after the build.
   const file = fileURLToPath(new URL('./session-leader.js', import.meta.url))
   const leader = spawn(process.execPath, [file], {
     // These variables are meant for the program, and would slow the leader down or break it.
     env: { ...process.env, NODE_OPTIONS: undefined, NODE_EXTRA_CA_CERTS: undefined },
     stdio: [launch.hasInput ? 'inherit' : 'ignore', 'inherit', 'inherit', 'ipc'],
-    detached: true,
+    detached: isNew,
   })
   // Unlike `exit`, this event comes after the leader's last report.
   const gone = new Promise<void>((resolve) => leader.on('close', () => resolve()))

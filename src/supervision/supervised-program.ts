@@ -42,7 +42,7 @@ export interface Supervision extends ProgramOptions {
   readonly beforeResume?: () => void
 }
 
-/** Only a program in its own session has a tree and needs closing. */
+/** On Windows, a program has no tree and needs no closing. */
 type Program = StartedProgram & Partial<ProgramInSession>
 
 type Target = Pick<TreeMember, 'pid' | 'name'>
@@ -56,6 +56,7 @@ export class SupervisedProgram {
   unstoppable: string | undefined
   readonly #options: Supervision
   readonly #inbox: SignalInbox
+  readonly #hasOwnSession: boolean
   readonly #closed = new AbortController()
   /** The stop signals so far, by number, and whether each has reached the program's children. */
   readonly #stops = new Map<number, boolean>()
@@ -71,10 +72,12 @@ export class SupervisedProgram {
     this.#options = options
     this.#inbox = new SignalInbox(options.beforeStop)
     // On Windows, a detached program would lose the console.
-    const hasOwnSession = process.platform !== 'win32' && options.keepsTerminal !== true
-    if (hasOwnSession) process.on('SIGTSTP', this.#suspend)
-    const start = hasOwnSession ? startInSession : startProgram
-    this.exitCode = start(launchOf(command, options)).then((program) => this.#follow(program))
+    const isWindows = process.platform === 'win32'
+    this.#hasOwnSession = !isWindows && options.keepsTerminal !== true
+    if (this.#hasOwnSession) process.on('SIGTSTP', this.#suspend)
+    const launch = launchOf(command, options)
+    const started = isWindows ? startProgram(launch) : startInSession(launch, this.#hasOwnSession)
+    this.exitCode = started.then((program) => this.#follow(program))
   }
 
   /**
@@ -99,14 +102,15 @@ export class SupervisedProgram {
 
   async #follow(program: Program): Promise<number> {
     this.#program = program
-    if (program.tree) process.on('SIGWINCH', this.#signalGroups)
+    if (this.#hasOwnSession) process.on('SIGWINCH', this.#signalGroups)
     this.#options.onStart?.()
     if (this.#mustSuspend) this.#suspend()
     this.#inbox.deliverTo((signal, audience) => this.#forward(signal, audience))
     const exit = await program.exit
     this.#hasExited = true
-    if (this.#options.includesChildren) await this.#waitWhile(() => true)
-    else await this.#cleanUpAfterWrapper(exit)
+    const { includesChildren } = this.#options
+    if (!includesChildren) await this.#cleanUpAfterWrapper(exit)
+    if (includesChildren || this.wasTerminated) await this.#waitWhile(() => true)
     return exit.code
   }
 
@@ -121,6 +125,8 @@ export class SupervisedProgram {
 
   #recordStop(signal: number, audience: Audience): void {
     this.#stops.set(signal, audience !== 'process' || this.#stops.get(signal) === true)
+    // In our session, children can be found only while their parent lives, so the tree must look.
+    this.#program?.tree?.running()
     this.#responsive ??= new Set(
       listProcesses().flatMap((one) => (one.ignoresSigterm ? [] : one.pid)),
     )
@@ -191,12 +197,12 @@ export class SupervisedProgram {
   }
 
   /**
-   * A wrapper such as `npm start` or `sh -c` dies of a stop signal without forwarding it. Its
+   * A wrapper such as `npm start` or `sh -c` exits on a stop signal without forwarding it. Its
    * children then get SIGTERM from us, unless a stop signal has reached them already. A program
-   * that handles the signal is no such wrapper, and may leave processes behind on purpose.
+   * that exits with 0 is no such wrapper, and may leave processes behind on purpose.
    */
-  async #cleanUpAfterWrapper({ killedBy }: ProgramExit): Promise<void> {
-    if (!this.#stops.has(killedBy) || this.#program?.tree === undefined) return
+  async #cleanUpAfterWrapper({ code }: ProgramExit): Promise<void> {
+    if (this.#stops.size === 0 || code === 0 || this.#program?.tree === undefined) return
     const wereSpared = ![...this.#stops.values()].includes(true)
     if (wereSpared) this.#stopAll('SIGTERM')
     // We do not wait after SIGINT, because a shell's background jobs ignore that signal.

@@ -92,8 +92,8 @@ describe.skipIf(isMissing(etcdctl))(suiteName('beside etcdctl', etcdctl), () => 
 })
 
 test("lock exits with the program's code, and releases the lock", async () => {
-  const words = ['lock', 'job', '--endpoints', endpoint, '--', 'sh', '-c', 'exit 7']
-  expect((await runInProcess(words)).code).toBe(7)
+  const words = ['lock', 'job', '--', 'sh', '-c', 'exit 7']
+  expect(await start([...QUORATE, ...words]).exitCode).toBe(7)
   expect(await run('get job/ --prefix')).toBe('')
 })
 

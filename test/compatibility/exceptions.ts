@@ -15,4 +15,18 @@ export interface Exception {
 /** The release that the exceptions refer to. */
 export const EXCEPTIONS_SINCE: ReleaseName = '0.11.0'
 
-export const EXCEPTIONS: readonly Exception[] = []
+export const EXCEPTIONS: readonly Exception[] = [
+  {
+    name: 'lock stops its job, and forwards signals to it',
+    reason: 'A job that had lost its lock ran beside the next one.',
+    covers: ({ question }) => /^lock, .*: (its key is deleted|the \w+ gets SIG)/.test(question),
+  },
+  {
+    name: 'no helpers after a stop that ends with 143',
+    reason: "A wrapper's server ran on after it was unlisted, or after its lock was released.",
+    covers: ({ kind, question, path }) =>
+      kind === 'a server that exits with 143' &&
+      question.includes(' gets SIG') &&
+      path === '.worked',
+  },
+]

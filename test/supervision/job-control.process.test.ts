@@ -125,12 +125,15 @@ describe.skipIf(isMissing(...NEEDS))(suiteName('a job', ...NEEDS), () => {
     expect((await holder.waitForExit()).code).toBe(137)
   })
 
-  test.each([0, 143])('keeps its helper if it handles SIGTERM and exits with %i', async (code) => {
+  test.each([
+    ['keeps', 0],
+    ['loses', 143],
+  ])('%s its helper if it handles SIGTERM and exits with %i', async (_, code) => {
     const job = `trap "exit ${code}" TERM; nohup sleep 1000 >&- 2>&- & echo helper $!; wait`
     const holder = startJob('service run', 'sh', '-c', job)
     const helper = await pidOf(holder, 'helper')
     expect((await holder.stop()).code).toBe(code)
-    expect(isRunning(helper)).toBe(true)
+    expect(isRunning(helper)).toBe(code === 0)
   })
 
   test('does not delay the command if it ignores SIGTERM behind a wrapper', async () => {

@@ -1,4 +1,4 @@
-/** `lock --wait` and `lock --stop-on-loss`, with Quorate and with a real etcd. */
+/** `lock` with a program, with Quorate and with a real etcd. */
 
 import childProcess from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -7,18 +7,25 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { MONOTONIC_CLOCK } from '../../src/client/locks/alarm-clock.ts'
+import { findProcess } from '../../src/supervision/process-table.ts'
 import { keysOf, open, take, ttl, untilQueued } from '../client/library/support.ts'
 import { ManualAlarmClock } from '../client/locks/manual-clock.ts'
 import { PATIENT_FLAGS } from '../support/patience.ts'
 import { freePort } from '../support/processes/free-port.ts'
 import { TcpRelay } from '../support/processes/tcp-relay.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
-import { findEtcd, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
+import {
+  findEtcd,
+  findProgram,
+  isMissing,
+  programOf,
+  suiteName,
+} from '../support/programs/programs.ts'
 import { until } from '../support/until.ts'
 import { runInProcess } from '../cli/in-process.ts'
-import { endWithTest, isRunning, pidOf, startInGroup } from './support.ts'
+import { endWithTest, isRunning, pidOf, startInGroup, startInTerminal } from './support.ts'
 
-const etcd = findEtcd()
+const [etcd, script] = [findEtcd(), findProgram('script')]
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
@@ -47,7 +54,7 @@ function stubbornJob() {
     await until('the children run', () => logged('pid').length === 3)
     return logged('pid').map(endWithTest)
   }
-  return { words: ['--stop-on-loss', '--', 'sh', '-c', STUBBORN_JOB, log], logged, children }
+  return { words: ['--', 'sh', '-c', STUBBORN_JOB, log], logged, children }
 }
 
 function manualClock(): ManualAlarmClock {
@@ -55,10 +62,6 @@ function manualClock(): ManualAlarmClock {
   vi.spyOn(MONOTONIC_CLOCK, 'nowMs').mockImplementation(() => clock.nowMs())
   vi.spyOn(MONOTONIC_CLOCK, 'at').mockImplementation((timeMs, ring) => clock.at(timeMs, ring))
   useBuiltLeader()
-  onTestFinished(() => {
-    vi.restoreAllMocks()
-    syncBuiltinESMExports()
-  })
   return clock
 }
 
@@ -70,6 +73,10 @@ function useBuiltLeader(): void {
     spawn(file, words.map(built), options),
   )
   syncBuiltinESMExports()
+  onTestFinished(() => {
+    vi.restoreAllMocks()
+    syncBuiltinESMExports()
+  })
 }
 
 for (const { name, needs, start } of SERVERS) {
@@ -95,6 +102,7 @@ for (const { name, needs, start } of SERVERS) {
     })
 
     test('--wait takes a lock that is free, or that is released in time', async () => {
+      useBuiltLeader()
       const db = await open({ endpoints })
       expect((await run('/free', '--wait=0', '--', 'sh', '-c', 'exit 7')).code).toBe(7)
       const held = await take(db, '/free')
@@ -148,7 +156,7 @@ for (const { name, needs, start } of SERVERS) {
 
     test('a job whose key is deleted gets SIGTERM, and fails even if it exits with 0', async () => {
       const job = 'trap "echo tidied; exit 0" TERM; sleep 1000 & echo child $!; wait'
-      const holder = startInGroup(lock('/deleted', '--stop-on-loss', '--', 'sh', '-c', job))
+      const holder = startInGroup(lock('/deleted', '--', 'sh', '-c', job))
       await pidOf(holder, 'child')
       await (await open({ endpoints })).delete('/deleted/', { prefix: true })
       expect((await holder.waitForExit()).code).toBe(1)
@@ -171,6 +179,26 @@ for (const { name, needs, start } of SERVERS) {
       expect(await keysOf(db, '/stopped/')).toEqual([])
     })
 
+    test('a job may leave a child behind, and the lock is released without it', async () => {
+      const holder = startInGroup(
+        lock('/left', '--', 'sh', '-c', 'sleep 1000 >&- 2>&- & echo child $!'),
+      )
+      const pid = await pidOf(holder, 'child')
+      expect([(await holder.waitForExit()).code, isRunning(pid)]).toEqual([0, true])
+    })
+
+    test('--keep-running-without-lock only warns of a loss', async () => {
+      const job = 'trap "exit 7" USR2; echo job $$; while :; do sleep 0.05; done'
+      const holder = startInGroup(
+        lock('/kept', '--keep-running-without-lock', '--', 'sh', '-c', job),
+      )
+      const pid = await pidOf(holder, 'job')
+      await (await open({ endpoints })).delete('/kept/', { prefix: true })
+      await holder.waitForOutput(/lost \/kept/)
+      process.kill(pid, 'SIGUSR2')
+      expect((await holder.waitForExit()).code).toBe(7)
+    })
+
     test('a job does not outlive a command that is killed', async () => {
       const job = stubbornJob()
       const holder = startInGroup(lock('/killed', ...job.words))
@@ -180,6 +208,52 @@ for (const { name, needs, start } of SERVERS) {
     })
   })
 }
+
+describe.skipIf(isMissing(script))(suiteName('on a terminal', script), () => {
+  let endpoints: string
+  beforeAll(async () => {
+    endpoints = (await bed.startQuorate()).clientUrl
+  })
+
+  /** The pipe puts `cat` into the job's process group, although it is no part of the job. */
+  async function startJob(name: string) {
+    const [job, folder] = [stubbornJob(), bed.temporaryDirectory()]
+    const log = job.words.at(-1)!
+    writeFileSync(
+      join(folder, 'job'),
+      `echo leader $PPID >/dev/tty || exit\n${STUBBORN_JOB.replace('$0', log)}`,
+    )
+    const words = ['lock', name, `--endpoints=${endpoints}`, '--ttl=30', '--', 'sh', 'job']
+    const terminal = startInTerminal(words, folder, '| (cat; echo "neighbor" "survived")')
+    const leader = await pidOf(terminal, 'leader')
+    return { terminal, leader, pids: await job.children() }
+  }
+
+  test('a job opens /dev/tty, and a loss stops its children but not its neighbor', async () => {
+    const { terminal, pids } = await startJob('/shared')
+    await (await open({ endpoints })).delete('/shared/', { prefix: true })
+    await terminal.waitForOutput(/neighbor survived/)
+    expect(terminal.output).toContain('the program was stopped')
+    expect(pids.filter(isRunning)).toEqual([])
+  })
+
+  test("a stop signal that ends a job's shell also ends the shell's child", async () => {
+    const job = 'sleep 1000 & echo child $! leader $PPID; wait'
+    const words = ['lock', '/stopped', `--endpoints=${endpoints}`, '--', 'sh', '-c', job]
+    const terminal = startInTerminal(words, bed.temporaryDirectory(), '; echo "exit" $?')
+    const child = await pidOf(terminal, 'child')
+    process.kill(findProcess(await pidOf(terminal, 'leader'))!.parent, 'SIGTERM')
+    await terminal.waitForOutput(/exit 143/)
+    expect(isRunning(child)).toBe(false)
+  })
+
+  test('a job does not outlive a command that is killed', async () => {
+    const { terminal, leader, pids } = await startJob('/killed')
+    process.kill(findProcess(leader)!.parent, 'SIGKILL')
+    await terminal.waitForOutput(/neighbor survived/)
+    await expect.poll(() => pids.filter(isRunning)).toEqual([])
+  })
+})
 
 test('--wait reports an outage as a failure, not as a lock that is taken', async () => {
   const words = ['lock', '/l', '--wait=0', `--endpoints=127.0.0.1:${await freePort()}`]

@@ -38,7 +38,7 @@ for (const { name, needs, start } of SERVERS) {
 
     /** Cuts off each holder in turn, and returns the first line of each job. */
     async function cutHolders(lock: string): Promise<string[]> {
-      const job = ['--stop-on-loss', '--', 'sh', '-c', JOB, join(bed.temporaryDirectory(), 'held')]
+      const job = ['--', 'sh', '-c', JOB, join(bed.temporaryDirectory(), 'held')]
       const lines: string[] = []
       for (let round = 0; round <= CUTS_PER_LANE; round++) {
         const relay = await TcpRelay.start(endpoints)

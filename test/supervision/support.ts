@@ -45,13 +45,13 @@ export function withDescendants(pid: number): number[] {
 }
 
 /**
- * Starts an interactive shell on a pseudo-terminal, and types the command. All its processes end
+ * Starts an interactive shell on a pseudo-terminal, and types the command and `rest`. All its processes end
  * with the test: a command may survive the hang-up, and would write to the next server on its port.
  */
-export function startInTerminal(words: readonly string[], cwd: string): Child {
+export function startInTerminal(words: readonly string[], cwd: string, rest = ''): Child {
   const line = [...serverCommand(), ...words].map((word) => `'${word}'`).join(' ')
   const env = { ...PATIENT_TIMEOUTS, SHELL: '/bin/sh' }
-  const options = { cwd, env, stdin: `${line}\n`, holdsStdin: true }
+  const options = { cwd, env, stdin: `${line} ${rest}\n`, holdsStdin: true }
   const terminal = new Child('script', ['-qc', 'sh -i', '/dev/null'], options)
   onTestFinished(() => {
     if (terminal.running) spawnSync('kill', ['-KILL', ...withDescendants(terminal.pid).map(String)])

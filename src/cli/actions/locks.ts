@@ -33,6 +33,7 @@ interface LockFlags {
   readonly ttl: number
   readonly wait?: number
   readonly stopOnLoss?: boolean
+  readonly keepRunningWithoutLock?: boolean
 }
 
 interface Wanted {
@@ -44,25 +45,32 @@ interface Wanted {
   /** Runs while the claim is held. Without one, it is held until a signal. */
   readonly program?: readonly string[]
   readonly stopsOnLoss?: boolean
+  readonly includesChildren?: boolean
 }
 
 export function lock(
   invocation: Invocation<[name: string, program: string[]], LockFlags>,
 ): Promise<number> {
   const [name, program] = invocation.args
-  const { ttl, wait, stopOnLoss: stopsOnLoss = false } = invocation.flags
-  if (stopsOnLoss && program.length === 0) {
+  const {
+    ttl,
+    wait,
+    stopOnLoss: includesChildren = false,
+    keepRunningWithoutLock,
+  } = invocation.flags
+  if (includesChildren && program.length === 0) {
     throw new UsageError('--stop-on-loss needs a program to stop; add one after --')
   }
-  // A job signs its key, so that others can name it. Otherwise the value is empty, as in etcdctl.
-  const isJob = program.length > 0 && (wait !== undefined || stopsOnLoss)
+  // Stores host:pid in the key, so that waiters can name the holder. etcdctl stores no value.
+  const isJob = program.length > 0 && (wait !== undefined || includesChildren)
   return hold(invocation, {
     name,
     ttl: ttl > 0 ? ttl : DEFAULT_TTL,
     value: isJob ? bytesOfText(`${hostname()}:${process.pid}`) : undefined,
     patience: wait === undefined ? undefined : abortAfter(wait),
     program,
-    stopsOnLoss,
+    stopsOnLoss: program.length > 0 && keepRunningWithoutLock !== true,
+    includesChildren,
   })
 }
 
@@ -121,7 +129,8 @@ async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<nu
       if (own === undefined) throw new Error(`interrupted while waiting for ${wanted.name}`)
       if (own instanceof Error) throw own
       if (wanted.program?.length && wanted.stopsOnLoss) {
-        const run = await runUntilLoss(wanted.program, variablesOf(own), lease)
+        const { program, includesChildren = false } = wanted
+        const run = await runUntilLoss(program, variablesOf(own), lease, includesChildren)
         if (run.kind === 'finished') return run.code
         // Reported only now, because a write to a full pipe would delay the SIGKILL.
         throw new Error(`${(await lost).message}; ${run.fate}`)

@@ -1,6 +1,5 @@
 /** `quorate service run` and `register`: keep a program registered while it is healthy. */
 
-import { closeSync, constants, openSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { UsageError } from '../../base/usage-error.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
@@ -20,6 +19,7 @@ import type { Invocation } from '../command-spec.ts'
 import { warn } from '../output.ts'
 import { withInterruption } from './interruption.ts'
 import { SupervisedProgram } from '../../supervision/supervised-program.ts'
+import { hasTerminal } from '../../supervision/terminal.ts'
 
 interface ServiceFlags {
   readonly name: string
@@ -63,17 +63,6 @@ export async function run({
   } finally {
     await service.close()
     await program.close()
-  }
-}
-
-/** Whether this process has a controlling terminal, even if its input and output are redirected. */
-function hasTerminal(): boolean {
-  try {
-    // Opening a serial line could block.
-    closeSync(openSync('/dev/tty', constants.O_RDONLY | constants.O_NONBLOCK))
-    return true
-  } catch {
-    return false
   }
 }
 

@@ -57,7 +57,8 @@ export const COORDINATION_COMMANDS: CommandTable = {
     summary: 'Hold a lock until interrupted, or while a program runs',
     details:
       'The program gets ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, and its exit code ' +
-      'becomes the exit code of this command. Put -- before a program that has flags.',
+      'becomes the exit code of this command. If the lock is lost, the program and its children ' +
+      'are stopped before another holder can start. Put -- before a program that has flags.',
     args: [
       { syntax: '<name>', help: 'name of the lock', kind: 'key' },
       { syntax: '[program...]', help: 'a program and its arguments', kind: 'program' },
@@ -76,7 +77,12 @@ export const COORDINATION_COMMANDS: CommandTable = {
       },
       {
         syntax: '--stop-on-loss',
-        help: 'stop the program and its children before the lock can expire, and forward signals to them',
+        help: "also hold the lock until the program's children have exited, and forward signals to them",
+      },
+      {
+        syntax: '--keep-running-without-lock',
+        help: 'only warn if the lock is lost, as etcdctl does; two programs may then run at once',
+        conflicts: ['stopOnLoss'],
       },
     ],
     formats: WITH_FIELDS,

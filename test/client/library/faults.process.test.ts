@@ -114,7 +114,8 @@ test.each([
   onTestFinished(() => spies.forEach((spy) => spy.mockRestore()))
   const fifo = join(await temporaryDirectory(), 'fifo')
   execFileSync('mkfifo', [fifo])
-  const words = ['lock', '/l', `--ttl=${ttl}`, `--endpoints=${endpoints}`, '--', 'cat', fifo]
+  const flags = [`--ttl=${ttl}`, `--endpoints=${endpoints}`, '--keep-running-without-lock']
+  const words = ['lock', '/l', ...flags, '--', 'cat', fifo]
   const ended = runInProcess(words)
   // This waits for the program, which then runs until the file is closed.
   const input = await openFile(fifo, 'w')
