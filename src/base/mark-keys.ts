@@ -17,12 +17,7 @@ export function isMarkKey(key: string): boolean {
   return key.endsWith(SUFFIX) && SERVICE_KEY.test(key)
 }
 
-/** Whether a key describes a running program: it has a lease, or it is a mark. */
-export function isLiveState({ key, lease }: { key: string; lease: bigint }): boolean {
-  return lease !== 0n || isMarkKey(key)
-}
-
-/** Describes a folder's live state in a message, after "3 keys". */
+/** Describes the keys of a folder that files and reverts leave alone. It follows "3 keys". */
 export function liveStateText(folder: string): string {
   return SERVICE_KEY.test(folder) ? 'with a lease or from "service disable"' : 'with a lease'
 }

@@ -244,6 +244,16 @@ test('reports a new cause of an outage that lasts', async () => {
   await expect.poll(problems).toContain('distrusted')
 })
 
+test('refuses to start with an empty layer, unless that is optional', async () => {
+  const { write, options, problems } = await setUp({ '/shared/x': '1' })
+  const layers = ['/shared', '/canary']
+  await expect(watchConfig(layers, options)).rejects.toThrow('/canary/ has no settings')
+  await using config = await watchConfig(layers, { ...options, optional: ['/canary'] })
+  expect([config.value, problems()]).toEqual([{ x: '1' }, ''])
+  await write({ '/canary/x': '2' })
+  await expect.poll(() => config.value).toEqual({ x: '2' })
+})
+
 test('merges layers in order, and delivers a write to both as one change', async () => {
   const { write, options, changes } = await setUp({
     '/z/db/a': '1',

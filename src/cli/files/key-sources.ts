@@ -4,7 +4,7 @@
 
 import { existsSync } from 'node:fs'
 import { keysText } from '../../base/amounts.ts'
-import { isLiveState, liveStateText } from '../../base/mark-keys.ts'
+import { isMarkKey, liveStateText } from '../../base/mark-keys.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
@@ -54,7 +54,7 @@ export async function readFolders(
         progress.add('reading', page.length, count, 'keys')
         for (const { key, value, lease } of page) {
           const name = key.slice(length) as Bytes
-          if (isLiveState({ key, lease })) leased++
+          if (lease !== 0n || isMarkKey(key)) leased++
           else if (!keys.has(name)) keys.add(name, Buffer.from(value).toString('latin1') as Bytes)
         }
       }

@@ -25,6 +25,7 @@ const START_MS = 7000
 export class ConfigFollower<Value> {
   current: CheckedConfig<Value> | undefined
   readonly #folders: readonly Key[]
+  readonly #optional: readonly Key[]
   /** Names the folders in reports and in the cache file. */
   readonly #label: string
   readonly #origin: CacheOrigin
@@ -41,9 +42,11 @@ export class ConfigFollower<Value> {
 
   constructor(
     folders: readonly string[],
+    optional: readonly string[],
     { options, connection, names }: EntryOptions<ConfigOptions<Value, AnyKey>>,
   ) {
     this.#folders = folders.map((folder) => names.key(folder))
+    this.#optional = optional.map((folder) => names.key(folder))
     this.#label = this.#folders.map(decodeKey).join(' + ')
     this.#origin = { folder: this.#label, endpoints: connection.endpoints }
     this.#options = options
@@ -142,6 +145,7 @@ export class ConfigFollower<Value> {
       if (!isSameOrigin) await this.#keep({ ...previous, ...state, refused: undefined })
       return
     }
+    if (known === undefined) this.#checkLayers(state)
     const next = await checkedConfig(state, this.#options.schema, known)
     await this.#keep(next)
     this.#reportOddities(next, previous)
@@ -163,10 +167,20 @@ export class ConfigFollower<Value> {
       if (form === 'text' && isNew) this.#report(`${key} does not parse, so it stays text`)
     }
     if (previous !== undefined) return
-    for (const [i, folder] of this.#folders.entries()) {
-      if (next.layers[i]?.length === 0)
-        this.#report('the folder has no settings', decodeKey(folder))
-    }
+    for (const folder of this.#missing(next)) this.#report('the folder has no settings', folder)
+  }
+
+  /** Without one of its layers, a program would start with settings that only look complete. */
+  #checkLayers(state: FolderState): void {
+    const [folder] = this.#missing(state)
+    if (folder === undefined || this.#folders.length === 1) return
+    throw new Error(`${folder} has no settings; if that is fine, list it in the option "optional"`)
+  }
+
+  #missing({ layers }: FolderState): string[] {
+    return this.#folders
+      .filter((folder, i) => layers[i]?.length === 0 && !this.#optional.includes(folder))
+      .map(decodeKey)
   }
 
   /** Reports a failure. Before the first value it tries the cache, and else may fail the start. */

@@ -22,6 +22,8 @@ export interface ConfigOptions<Value, Key = string> extends SharedOptions<Key> {
   readonly schema?: ConfigSchema<Value> | undefined
   /** Keeps the last good state, so that the program can start while the cluster is down. */
   readonly cacheFile?: string | undefined
+  /** The layers that may be empty at the start. Any other empty one is taken for a misspelling. */
+  readonly optional?: readonly Key[] | undefined
   /** Called once for each revision that changes the folder; not for the first value. */
   readonly onChange?: ((value: Value, previous: Value) => void) | undefined
   /**

@@ -17,11 +17,10 @@ export async function watchConfig<Value = Record<string, unknown>>(
   options: ConfigOptions<Value, AnyKey> = {},
 ): Promise<WatchedConfig<Value>> {
   refuseExtra('watchConfig', arguments[2])
-  const entry = entryOptions(options, ['schema', 'cacheFile', 'onChange'])
-  const prefixes = [prefix].flat().map((one) => asText(one, 'a folder'))
-  if (prefixes.length === 0) throw new TypeError('watchConfig needs at least one folder')
-  const folders = prefixes.map((one) => (one === '' || one.endsWith('/') ? one : `${one}/`))
-  const follower = new ConfigFollower(folders, entry)
+  const entry = entryOptions(options, ['schema', 'cacheFile', 'optional', 'onChange'])
+  const folders = foldersOf(prefix)
+  if (folders.length === 0) throw new TypeError('watchConfig needs at least one folder')
+  const follower = new ConfigFollower(folders, foldersOf(entry.options.optional ?? []), entry)
   const close = (): Promise<void> => follower.close()
   try {
     await follower.start()
@@ -39,4 +38,9 @@ export async function watchConfig<Value = Record<string, unknown>>(
     close,
     [Symbol.asyncDispose]: close,
   }
+}
+
+function foldersOf(prefixes: AnyKey | readonly AnyKey[]): string[] {
+  const texts = [prefixes].flat().map((one) => asText(one, 'a folder'))
+  return texts.map((one) => (one === '' || one.endsWith('/') ? one : `${one}/`))
 }

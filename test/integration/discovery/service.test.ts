@@ -96,6 +96,11 @@ describe('quorate service', () => {
     expect(command.stderr.split(warning)).toHaveLength(count + 1)
   })
 
+  test('refuses an empty check command, which would always pass', async () => {
+    const command = service('register', '--name=unset', '--port=1', '--check-command=')
+    await command.waitForOutput(/--check-command is empty/)
+  })
+
   test('list and watch filter by tags and metadata, and print them as text', async () => {
     const db = await open({ endpoints: server.endpoint, namespace: '/skydns/local/skydns/tags/' })
     await db.put('odd', '{"host":"h","port":2,"tags":7,"meta":["v"]}')
