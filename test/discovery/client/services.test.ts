@@ -130,7 +130,7 @@ test('warns of a refused registration, even without onProblem', async () => {
   onTestFinished(() => emitWarning.mockRestore())
   const options = { endpoints: server.endpoints, name: 'full', id: 'a', host: 'h', port: 1 }
   await using _ = await registerService(options)
-  await expect.poll(() => emitWarning.mock.calls.join()).toMatch(/full\/a has a problem: .*quota/)
+  await expect.poll(() => emitWarning.mock.calls[0]?.[0]).toMatch(/full\/a has a problem: .*quota/)
 })
 
 test('a watcher does not repeat its list after reconnecting', async () => {

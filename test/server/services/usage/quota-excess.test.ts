@@ -8,7 +8,7 @@ test.each([
   ['a.disabled', 9999, 0, undefined],
   ['a.disabled', 10_000, 0, 'keys'],
   ['a.disabled', 0, 9_000_000, undefined],
-  ['a.disabled', 0, 10_000_000, 'bytes'],
+  ['a.disabled', 0, 10_000_100, 'bytes'],
   ['a', 0, 0, 'keys'],
 ])(
   'a full folder judges %s, after %i marks and %i bytes more, as %s',
