@@ -2,10 +2,12 @@
 
 import type { Logger } from '../base/ports.ts'
 import type { Config } from '../config/config.ts'
+import { packageVersion } from '../config/version.ts'
 import type { Transport } from '../peer/ports.ts'
 import type { OpenedStorage } from '../server/bootstrap/bootstrap.ts'
 import { CpuThrottling } from '../server/monitoring/cpu-throttling.ts'
 import { HostWatch } from '../server/monitoring/host-watch.ts'
+import { ReleaseCheck } from '../server/monitoring/release-check.ts'
 import type { MemberServer } from '../server/server.ts'
 import { LostFiles } from '../storage/lost-files.ts'
 import type { TlsStatus } from '../tls/renewed-files.ts'
@@ -44,8 +46,22 @@ export function watchHost(
     diskSpace: () => log.diskSpace(),
     lostFiles: async () => (await files?.search()) ?? [],
     tls,
+    releases: ownsProcess ? releaseCheck(view, logger) : undefined,
     clock,
     logger,
   })
   metrics.host.register(metrics.registry)
+}
+
+function releaseCheck(
+  { applier, peers, reports }: MemberServer['view'],
+  logger: Logger,
+): ReleaseCheck {
+  return new ReleaseCheck({
+    release: packageVersion(),
+    members: () => applier.membership.members,
+    activeSinceMs: (id) => peers.activeSinceMs(id),
+    releaseOf: async (id) => (await reports.of(id))?.release,
+    logger,
+  })
 }

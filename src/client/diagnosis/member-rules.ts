@@ -1,6 +1,7 @@
 /** The rules about membership, leadership and replication. */
 
 import { grouped } from '../../base/amounts.ts'
+import { isTooOld, RELEASE_GAP_ADVICE } from '../../base/release-gap.ts'
 import { isRefusal } from '../refusals.ts'
 import {
   REFUSED,
@@ -234,12 +235,29 @@ export function versions(facts: ClusterFacts): Verdict[] {
   const groups = releases.length > 1 ? releases : etcd
   if (groups.length < 2) return [...gaps]
   return [
+    ...tooOld(facts),
     warning(
       `The members report different versions: ${groups.join('; ')}.`,
       'Finish the upgrade, one member at a time.',
     ),
     ...gaps,
   ]
+}
+
+function tooOld(facts: ClusterFacts): Verdict[] {
+  const members = facts.servers.flatMap((server) =>
+    server.metrics.ok && server.metrics.value.isQuorate
+      ? { name: serverName(facts, server), release: server.metrics.value.release ?? '0.2.0' }
+      : [],
+  )
+  return members.flatMap(({ name, release }) => {
+    const newer = members.find((other) => isTooOld(release, other.release))
+    if (newer === undefined) return []
+    return warning(
+      `${name} runs Quorate ${release}, which is too old for ${newer.release} on ${newer.name}.`,
+      `Upgrade ${name} now. In future, ${RELEASE_GAP_ADVICE}.`,
+    )
+  })
 }
 
 /** Returns a phrase for each value, such as `3.6.4 on n1 and n2`. */

@@ -20,6 +20,7 @@ import type { TlsStatus } from '../../tls/renewed-files.ts'
 import { shortId } from '../short-id.ts'
 import type { CpuThrottling } from './cpu-throttling.ts'
 import { registerGauge, registerSamples } from './plain-metric.ts'
+import type { ReleaseCheck } from './release-check.ts'
 import { RoundTrips } from './round-trips.ts'
 import { registerTlsMetrics } from './tls-metrics.ts'
 
@@ -58,6 +59,8 @@ export interface HostPorts {
   readonly lostFiles: () => Promise<readonly string[]>
   /** Has an entry for each kind of port that uses TLS. */
   readonly tls: () => ReadonlyMap<string, TlsStatus>
+  /** Runs once a second. An embedded cluster has only one release, so it needs no check. */
+  readonly releases?: Pick<ReleaseCheck, 'tick'> | undefined
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -170,6 +173,7 @@ export class HostWatch {
     })
     if (this.#seconds.length > SECONDS_MAX) this.#seconds.shift()
     this.#roundTrips.sample(roundTripsMs())
+    this.#ports.releases?.tick()
     this.#hasStalled = false
     this.#dueMs.sample = nowMs + SAMPLE_INTERVAL_MS
   }

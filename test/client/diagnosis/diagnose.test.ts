@@ -281,6 +281,18 @@ test('warns while only some members have a backup key', () => {
   expect(findingsWith(false, false, false)).toEqual([])
 })
 
+test.for([
+  ['0.10.0', ['n3 runs Quorate 0.10.0, which is too old for 0.12.0 on n1.']],
+  ['0.11.2', []],
+] as const)('names a member of %s beside 0.12.0 only if a release lies between', ([old, named]) => {
+  const running = (release: string): Change => ({ metrics: { isQuorate: true, release } })
+  const { findings } = diagnose(cluster(running('0.12.0'), running('0.12.0'), running(old)))
+  expect(findings.map(({ problem }) => problem)).toEqual([
+    ...named,
+    expect.stringContaining('different versions'),
+  ])
+})
+
 test('a cluster whose status cannot be read is not called healthy', () => {
   expect(diagnose(cluster({ status: 'permission denied' })).health).toBe('unknown')
 })
