@@ -1,7 +1,8 @@
 # Run these in the project's root folder:
 #
 #   docker build -f deploy/docker/Dockerfile -t quorate .
-#   docker run -p 2379:2379 -v quorate:/data quorate \
+#   docker run -p 127.0.0.1:2379:2379 -v quorate:/data quorate \
+#     --host-whitelist localhost,127.0.0.1 \
 #     --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://127.0.0.1:2379
 
 FROM node:24-slim AS build

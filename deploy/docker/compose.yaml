@@ -20,6 +20,8 @@ x-member: &member
 x-settings: &settings
   ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
+  # Keeps out web pages whose site has pointed its name at 127.0.0.1.
+  ETCD_HOST_WHITELIST: localhost,127.0.0.1,n1,n2,n3
   ETCD_INITIAL_CLUSTER: n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
   ETCD_INITIAL_CLUSTER_TOKEN: compose
   ETCD_AUTO_COMPACTION_RETENTION: 1h

@@ -5,6 +5,30 @@
 #
 #   kubectl apply -f deploy/kubernetes/quorate.yaml
 ---
+# Only members may reach the peer port, which needs no login. Policies add up: if you restrict the
+# other ports with a policy of your own, remove the second rule.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: quorate-peers
+  labels: { app: quorate }
+spec:
+  podSelector:
+    matchLabels: { app: quorate }
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: { app: quorate }
+      ports:
+        - { port: 2380 }
+    # The ports 2379 and 2381 begin their ranges, because some network plugins ignore endPort.
+    - ports:
+        - { port: 1, endPort: 2378 }
+        - { port: 2379 }
+        - { port: 2381, endPort: 65535 }
+        - { protocol: UDP }
+---
 # A drain evicts one member at a time, so a majority keeps running.
 apiVersion: policy/v1
 kind: PodDisruptionBudget

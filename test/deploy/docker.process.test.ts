@@ -92,6 +92,7 @@ describe('the compose file', () => {
     for (const [name, { environment }] of services) {
       const config = configOf(variablesOf(environment))
       expect(config.name).toBe(name)
+      expect(config.hostWhitelist).toEqual(['localhost', '127.0.0.1', ...names])
       expect(Object.keys(membersOf(config))).toEqual(names)
       expect(membersOf(config)[name]).toBe(`http://${name}:2380`)
     }

@@ -113,6 +113,21 @@ describe.skipIf(isMissing(HELM))(suiteName('the chart', HELM), () => {
     expect(manifests.map(({ kind }) => kind)).not.toContain('Job')
   })
 
+  test('admits only members to the peer port, unless the policy is turned off', () => {
+    const members = { matchLabels: { app: 'quorate' } }
+    const others = [{ port: 1, endPort: 2378 }, { port: 2379 }, { port: 2381, endPort: 65_535 }]
+    expect(only(render({}), 'NetworkPolicy').spec).toEqual({
+      podSelector: members,
+      policyTypes: ['Ingress'],
+      ingress: [
+        { from: [{ podSelector: members }], ports: [{ port: 2380 }] },
+        { ports: [...others, { protocol: 'UDP' }] },
+      ],
+    })
+    const manifests = render({ networkPolicy: { enabled: false } })
+    expect(manifests.map(({ kind }) => kind)).not.toContain('NetworkPolicy')
+  })
+
   test('omits the disruption budget for a single member', () => {
     expect(render({ members: 1 }).map(({ kind }) => kind)).not.toContain('PodDisruptionBudget')
   })

@@ -45,7 +45,8 @@ test('a node drain leaves a majority running', () => {
 
 test("every selector matches the members' labels", () => {
   for (const { spec } of manifests) {
-    expect(spec.selector.matchLabels ?? spec.selector).toEqual(template.metadata.labels)
+    const selector = spec.podSelector ?? spec.selector
+    expect(selector.matchLabels ?? selector).toEqual(template.metadata.labels)
   }
 })
 

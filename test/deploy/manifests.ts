@@ -47,6 +47,7 @@ export interface Manifest {
   readonly metadata: { readonly name: string; readonly annotations?: Labels }
   readonly spec: {
     readonly selector: Labels & { readonly matchLabels?: Labels }
+    readonly podSelector?: { readonly matchLabels: Labels }
     readonly ports: readonly Port[]
     readonly publishNotReadyAddresses?: boolean
     readonly maxUnavailable: number

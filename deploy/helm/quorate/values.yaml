@@ -37,6 +37,11 @@ settings:
 disruptionBudget:
   enabled: true
 
+# Lets only members reach the peer port. It admits everyone to the other ports, unless Helm finds
+# another policy for the members: see docs/deployment.md#network-policy.
+networkPolicy:
+  enabled: true
+
 # Refuses an upgrade or a rollback while a member is down, because a restart would cost the
 # majority. Also refuses the changes that a running cluster cannot follow, such as tls.enabled.
 upgradeCheck:

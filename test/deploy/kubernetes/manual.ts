@@ -33,6 +33,7 @@ export function shell(
     cd "${folder}"
     export HELM_NAMESPACE=${namespace}
     kubectl() {
+      if [ "$1 $2" = 'exec -i' ]; then set -- exec "\${@:3}"; fi
       if [ "$1 $3" = 'exec --' ]; then sh "${execScriptsOf(plane, namespace)}/$2" "\${@:4}"
       else command kubectl --namespace=${namespace} "$@"; fi
     }\n`
@@ -49,10 +50,8 @@ export function stepsOf(heading: string, text = 'kubectl'): string {
 
 /** Runs a script with the manual's `quorate` function. */
 export function connected(shop: Installation, password: string, script: string): Promise<string> {
-  const [definition] = stepsOf('Connect')
-    .replace('PASSWORD', password)
-    .split(/(?<=^\})/m)
-  return shell(shop, `${definition}\n${script}`)
+  const [definition] = stepsOf('Connect').split(/(?<=^\})/m)
+  return shell(shop, `printf %s '${password}' >root.password\n${definition}\n${script}`)
 }
 
 export async function inMaintenance(

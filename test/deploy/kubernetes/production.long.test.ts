@@ -17,12 +17,9 @@ describeInKubernetes('the chart with the production values', [], (namespaceFor) 
     const [install, doctor] = blockIn('docs/production.md', 'With the chart', 'sh')
       .trim()
       .split(/^(?=kubectl exec)/m)
-    const password = await shell(shop, `{ ${install} } >&2; printf $ROOT`)
+    const password = await shell(shop, `{ ${install} } >&2; cat root.password`)
     await untilEventually('a healthy cluster', async () => {
-      const report = await shell(
-        shop,
-        `ROOT=${password}; ${doctor} ${PATIENT_FLAGS.join(' ')} 2>&1 || true`,
-      )
+      const report = await shell(shop, `${doctor} ${PATIENT_FLAGS.join(' ')} 2>&1 || true`)
       expect(report).toContain('done: members, tls, compaction, backup, logins\n')
       return true
     })

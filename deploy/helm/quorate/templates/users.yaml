@@ -4,8 +4,9 @@ export ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s
 has() { command quorate "$1" get -- "$2" >/dev/null 2>&1; }
 # The first member may add root at the same time, and turn logins on in the middle of a command.
 quorate() { command quorate "$@" || command quorate "$@"; }
+{{ include "quorate.addUser" . }}
 
-has user root || quorate user add --new-user-password="$ETCDCTL_PASSWORD" root || has user root
+has user root || add root "$ETCDCTL_PASSWORD" || has user root
 has role root || quorate role add root || has role root
 quorate user grant-role root root
 {{- range $role, $permissions := .Values.auth.roles }}
@@ -18,7 +19,11 @@ quorate role grant-permission {{ if hasKey . "prefix" }}--prefix {{ end }}-- {{ 
 {{- range $index, $user := keys .Values.auth.users | sortAlpha }}
 {{- $word := include "quorate.word" $user }}
 {{- $settings := get $.Values.auth.users $user }}
-has user {{ $word }} || quorate user add {{ if $settings.noPassword }}--no-password{{ else }}--new-user-password="$PASSWORD_{{ $index }}"{{ end }} -- {{ $word }}
+{{- if $settings.noPassword }}
+has user {{ $word }} || quorate user add --no-password -- {{ $word }}
+{{- else }}
+has user {{ $word }} || add {{ $word }} "$PASSWORD_{{ $index }}" || add {{ $word }} "$PASSWORD_{{ $index }}"
+{{- end }}
 {{- range $settings.roles }}
 quorate user grant-role -- {{ $word }} {{ include "quorate.word" . }}
 {{- end }}
