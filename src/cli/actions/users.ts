@@ -62,9 +62,11 @@ async function readNewPassword({
   input,
 }: Invocation<[user: string], PasswordFlags>): Promise<string> {
   // etcdctl reads only the first word, and a script's later logins depend on that.
-  if (!flags.interactive) return /\S+/.exec(await input.line())?.[0] ?? ''
-  const password = (await input.password(`Password of ${name}: `)) ?? ''
-  if (password === '') throw new UsageError('the password is empty')
+  const password = flags.interactive
+    ? await input.password(`Password of ${name}: `)
+    : /\S+/.exec(await input.line())?.[0]
+  if (!password) throw new UsageError('the password is empty')
+  if (!flags.interactive) return password
   const repeated = await input.password(`Type password of ${name} again for confirmation: `)
   if (repeated !== password) throw new UsageError('the passwords do not match')
   return password
