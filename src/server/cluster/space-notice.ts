@@ -19,7 +19,7 @@ const RAISED_ELSEWHERE =
   'writes that need space. Run "quorate doctor" for the cause and the repair'
 const MEMORY_STOP =
   'a member has run out of memory: all members reject writes that need space, until it has room ' +
-  'again. If that lasts, give it more memory, or delete keys and compact'
+  'again. If that lasts, give it more memory'
 
 export interface SpaceNoticePorts {
   readonly memberId: string
