@@ -6,10 +6,13 @@ import { withSnapshotAt } from '../../backup/stores/backup-location.ts'
 import type { StoreOptions } from '../../backup/stores/backup-store.ts'
 import { sizeText } from '../../base/amounts.ts'
 import { crc32c } from '../../base/crc32c.ts'
+import { ZERO_KEY } from '../../base/key.ts'
 import { readingProgress } from '../../base/progress.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { DatabaseReader } from '../../bbolt/database-reader.ts'
+import type { EtcdClient } from '../../client/etcd-client.ts'
+import { isMemberFailure } from '../../client/retry-policy.ts'
 import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import { publishFile } from '../../durable/durable-file.ts'
 import { REVISION_BYTES } from '../../mvcc/revision.ts'
@@ -32,7 +35,8 @@ export async function save({
   client,
   options,
   command,
-}: Invocation<[file: string]>): Promise<void> {
+  flags,
+}: Invocation<[file: string], { readonly allowStale?: boolean }>): Promise<void> {
   if (options.endpoints.length !== 1) {
     throw new UsageError('a snapshot comes from one server; name exactly one in --endpoints')
   }
@@ -40,6 +44,7 @@ export async function save({
   const timeoutMs = hasLimit ? options.callTimeoutMs : undefined
   const partial = `${path}.part`
   for (const file of [path, partial]) await refuseSpecialFile(file)
+  if (!flags.allowStale) await catchUp(client)
   const version = await new Progress().during(async (progress) => {
     try {
       const sent = await downloadSnapshot(client, partial, progress, { timeoutMs })
@@ -52,6 +57,23 @@ export async function save({
     }
   })
   print([`Snapshot saved at ${path}`, ...(version === '' ? [] : [`Server version ${version}`])])
+}
+
+/** A linearizable read waits until the member is up to date, and fails if it is cut off. */
+async function catchUp(client: EtcdClient): Promise<void> {
+  const { isLearner } = await client.maintenance.status({})
+  if (isLearner) throw staleError('it is a learner')
+  await client.kv.range({ key: ZERO_KEY, countOnly: true }).catch((error: unknown) => {
+    // A fence or a missing permission says nothing about the age of the data.
+    if (isMemberFailure(error)) throw staleError(reasonOf(error))
+  })
+}
+
+function staleError(reason: string): Error {
+  return new Error(
+    `the member cannot confirm that its data is current (${reason}): name another in --endpoints, ` +
+      'or add --allow-stale to save what it has',
+  )
 }
 
 /** The rename would replace a device or a pipe, or a link such as /dev/stdout. */

@@ -17,6 +17,12 @@ export const DATA_COMMANDS: CommandTable = {
         summary: "Save one server's data to a file",
         details: 'There is no time limit unless you set --command-timeout.',
         args: [SNAPSHOT_FILE],
+        flags: [
+          {
+            syntax: '--allow-stale',
+            help: 'save the data even if no quorum confirms that it is current',
+          },
+        ],
         load: async () => (await snapshots()).save,
       },
       status: {

@@ -79,7 +79,7 @@ export class Subjects {
   /** Runs `quorate snapshot save`, and throws if it fails. */
   async saveSnapshot(endpoint: string): Promise<void> {
     const file = join(this.#options.bed.temporaryDirectory(), 'snapshot.db')
-    await succeeded(this.#command(['snapshot', 'save', file], endpoint))
+    await succeeded(this.#command(['snapshot', 'save', '--allow-stale', file], endpoint))
   }
 
   close(): void {

@@ -1,6 +1,7 @@
 /** Three members with etcd's flags form one cluster. */
 
-import { rmSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { ProcessCluster, readyToServe } from '../../support/processes/cluster.ts'
 import { NOBODY } from '../../support/processes/cluster-member.ts'
@@ -62,6 +63,11 @@ describe.concurrent('three members started together', () => {
     expect(put.ok).toBe(false)
     const { kvs } = await alone.ok('KV.Range', { key, serializable: true })
     expect(kvs).toMatchObject([{ value: Buffer.from('1') }])
+    const file = join(bed.temporaryDirectory(), 'snapshot.db')
+    const save = ['snapshot', 'save', file, '--endpoints', alone.endpoint, '--dial-timeout=100s']
+    const refused = await bed.runQuorate(save)
+    expect([refused.result.code, existsSync(file)]).toEqual([1, false])
+    expect((await bed.runQuorate([...save, '--allow-stale'])).result.code).toBe(0)
 
     // One more member restores the majority.
     cluster.member(1).relaunch()
