@@ -85,7 +85,7 @@ test('--force refuses while a member is frozen or waits for its peers', async ()
       `--initial-cluster=default=${own},other=${other}`,
     ],
   })
-  await start(...args).waitForOutput(/starting member/)
+  await start(...args).waitForOutput(/waiting for a quorum/)
   expect(await run(force)).toMatch(`--ignore-open-ports ${source.clientUrl}`)
   expect(await run(`${force} --ignore-open-ports ${source.clientUrl}`)).toMatch(/^0 .*promoted/s)
 })

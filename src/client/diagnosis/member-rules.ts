@@ -255,7 +255,7 @@ function tooOld(facts: ClusterFacts): Verdict[] {
     if (newer === undefined) return []
     return warning(
       `${name} runs Quorate ${release}, which is too old for ${newer.release} on ${newer.name}.`,
-      `Upgrade ${name} now. In future, ${RELEASE_GAP_ADVICE}.`,
+      `Upgrade ${name} now. Next time, ${RELEASE_GAP_ADVICE}.`,
     )
   })
 }

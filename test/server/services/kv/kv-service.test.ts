@@ -324,7 +324,7 @@ describe('a CORRUPT alarm', () => {
   })
 
   test.each([fenceOf('0123456789abcdef', 1), SUPERSEDED_FENCE])(
-    'is lifted only on purpose if it is the fence %s',
+    'survives an ordinary disarm if it is the fence %s',
     async (memberId) => {
       await raise(memberId)
       const action = AlarmRequest_AlarmAction.DEACTIVATE
