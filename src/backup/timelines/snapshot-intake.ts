@@ -68,7 +68,7 @@ function confirmedRevision(source: BackupSource): Promise<number> {
     if (!isMemberFailure(error) && !hasCode(error, STATUS.DATA_LOSS)) throw error
     throw new Error(
       `the member cannot confirm that its data is current (${reasonOf(error)}): name all members ` +
-        'in --endpoints; "quorate snapshot save" saves one member\'s data as it is',
+        'in --endpoints; "quorate snapshot save --allow-stale" saves one member\'s data as it is',
     )
   })
 }

@@ -64,8 +64,8 @@ describe.concurrent('three members started together', () => {
     const { kvs } = await alone.ok('KV.Range', { key, serializable: true })
     expect(kvs).toMatchObject([{ value: Buffer.from('1') }])
     const file = join(bed.temporaryDirectory(), 'snapshot.db')
-    const save = ['snapshot', 'save', file, '--endpoints', alone.endpoint, '--dial-timeout=100s']
-    const refused = await bed.runQuorate(save)
+    const save = ['snapshot', 'save', file, '--endpoints', alone.endpoint]
+    const refused = await bed.runQuorate(save, { ETCDCTL_COMMAND_TIMEOUT: '3s' })
     expect([refused.result.code, existsSync(file)]).toEqual([1, false])
     expect((await bed.runQuorate([...save, '--allow-stale'])).result.code).toBe(0)
 

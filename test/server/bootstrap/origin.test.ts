@@ -235,7 +235,9 @@ describe('founding', () => {
     ['founds', 'three members of a started cluster answer', 5, [started, started, started]],
   ])('%s if %s (of %i)', async (outcome, _, size, answers) => {
     const urls = [URLS.a, URLS.b, 'http://127.0.0.1:4', 'http://127.0.0.1:5'].slice(0, size - 1)
-    const config = settings(`--initial-cluster=c=${URLS.c},${urls.map((url, i) => `m${i}=${url}`)}`)
+    const config = settings(
+      `--initial-cluster=c=${URLS.c},${urls.map((url, i) => `m${i}=${url}`).join()}`,
+    )
     const { clusterId } = identityBySettings(config)!
     const replies = answers.map((one) => (one.clusterId === ID.a ? one : { ...one, clusterId }))
     const { query } = peers(Object.fromEntries(replies.map((one, i) => [urls[i], one])))
