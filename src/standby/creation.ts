@@ -9,6 +9,7 @@ import type { Logger } from '../base/ports.ts'
 import { readingProgress, type ProgressPort } from '../base/progress.ts'
 import { withClient } from '../client/endpoints.ts'
 import type { ClientOptions } from '../client/etcd-client.ts'
+import { AlarmRequest_AlarmAction as AlarmAction } from '../codec/generated/etcdserverpb.ts'
 import { decodeSourceRecord } from '../codec/generated/standbypb.ts'
 import { NO_BYTES } from '../codec/wire.ts'
 import {
@@ -44,8 +45,8 @@ export function createStandby(from: ClientOptions, options: CreationOptions): Pr
     const standbyOf = { source, record: { ...decodeSourceRecord(NO_BYTES), ...fields } }
     await mkdir(folder, { recursive: true })
     return withTemporaryFile(async (file) => {
-      // A member that is cut off would send old data, which the record calls current.
-      await client.cluster.memberList({ linearizable: true })
+      // This needs a quorum in every version of etcd. A member that is cut off would send old data.
+      await client.maintenance.alarm({ action: AlarmAction.GET })
       await downloadSnapshot(client, file, progress)
       const onRead = readingProgress(progress, 'restoring')
       const exact = { skipHashCheck: false, bumpRevision: 0 }
