@@ -245,7 +245,8 @@ test('a restored cluster backs up to the same folder, and a late member still jo
     { number: 2, reason: 'restored', cluster_id: first.id, parent: { number: 1, revision: 3 } },
   ])
   const other = await restoreMember(folder, 1, '--rev', '3', '--initial-cluster-token=again')
-  expect(other.stdout).toContain('raised the revision to 2000000003 ')
+  // The restore of the newest state has used the second billion.
+  expect(other.stdout).toContain('raised the revision to 3000000003 ')
 })
 
 test('a restore prints a command that gives the other member its state, whatever comes later', async () => {

@@ -14,7 +14,7 @@ import {
 } from '../../server/etcd-files/etcd-restore.ts'
 import type { AddHistory } from '../../server/etcd-files/etcd-state.ts'
 import { staleListingText, type BackupStore } from '../stores/backup-store.ts'
-import { endMsOf, readCatalog } from '../chain/catalog.ts'
+import { endMsOf, headOf, readCatalog } from '../chain/catalog.ts'
 import type { RestoreNote } from '../chain/timeline-names.ts'
 import { usersEntry } from '../chain/ledger.ts'
 import { DamagedPlan } from '../chain/plan-reader.ts'
@@ -77,6 +77,14 @@ export async function restoreFolder(
   if (typeof chosen === 'string') return { ok: false, message: `cannot restore ${file}: ${chosen}` }
   const { point, evidence } = chosen
   const warn = (text: string): void => logger.warn(`warning: ${text}`)
+  const risk =
+    options.allowsSplitBrain || options.isCopy
+      ? undefined
+      : splitBrainRisk(evidence.memberNotes, point)
+  if (risk !== undefined) {
+    if (options.isDryRun !== true) return { ok: false, message: `cannot restore ${file}: ${risk}` }
+    warn(risk)
+  }
   let damage: DamagedPlan | undefined
   let plan: ReturnType<typeof planOf> | undefined
   const read: ReadHistory = async (pass, history) => {
@@ -104,8 +112,12 @@ export async function restoreFolder(
   const restored = await build(read, { ...options, file, bumpRevision: 0, identityOf }, logger)
   if (!restored.ok) return { ...restored, damage }
   assert(plan !== undefined, 'a restore reads its point')
-  if (latestNote(evidence.memberNotes, plan.clusterId) !== undefined)
-    warn("this member's cluster has already run, so start it only to join the others")
+  if (headOf(point.catalog, plan.clusterId) ?? latestNote(evidence.memberNotes, plan.clusterId)) {
+    warn(
+      'this cluster has already run; unless this member is to join it, restore with another ' +
+        '--initial-cluster-token',
+    )
+  }
   if (options.isDryRun !== true && options.isCopy !== true && options.unattended === undefined) {
     await recordRestore(store, point, plan, options, warn).catch((error: unknown) => {
       warn(`the new cluster's backups will not be linked to their origin: ${reasonOf(error)}`)
@@ -114,15 +126,18 @@ export async function restoreFolder(
   return { ...restored, ...plan }
 }
 
-/** Throws if the cluster that the backup names may have a counterpart that accepts writes. */
-function refuseSplitBrain(notes: readonly MemberNote[], { clusterId }: ChosenPoint): void {
+/** Returns a sentence if the backup's cluster has a counterpart that may accept writes. */
+function splitBrainRisk(
+  notes: readonly MemberNote[],
+  { clusterId }: ChosenPoint,
+): string | undefined {
   const role = latestNote(notes, clusterId)?.role
-  if (role !== 'fenced' && role !== 'standby') return
+  if (role !== 'fenced' && role !== 'standby') return undefined
   const problem =
     role === 'fenced'
       ? 'its cluster was fenced for a promotion, so the standby may accept writes'
       : 'it is the backup of a standby, whose source may accept writes'
-  throw new Error(`${problem}; once that cluster is gone for good, add --allow-split-brain`)
+  return `${problem}; once that one is gone for good, add --allow-split-brain`
 }
 
 /** Throws if this very member has run. It would have forgotten its votes, and reuse revisions. */
@@ -142,7 +157,7 @@ async function chooseRestorePoint(
   store: BackupStore,
   options: FolderRestoreOptions,
 ): Promise<{ readonly point: ChosenPoint; readonly evidence: BumpEvidence }> {
-  const { unattended, allowsSplitBrain, isCopy, isDryRun } = options
+  const { unattended } = options
   const isChosen = hasTarget(options) || unattended !== undefined
   // With a target, these files only refine the bump.
   const unlessChosen = (error: unknown): undefined => {
@@ -155,7 +170,6 @@ async function chooseRestorePoint(
   const { owner } = ownershipOf(record, catalog.names)
   const { notes = [] } = (await readNotes(store, catalog.names).catch(unlessChosen)) ?? {}
   const point = await choosePoint(store, options, catalog)
-  if (!allowsSplitBrain && !isCopy && !isDryRun) refuseSplitBrain(notes, point)
   const highestElsewhere = unattended?.highestRevision
   const ageMs = unattended && unattended.wallMs - endMsOf(catalog)
   const evidence = { catalog, memberNotes: notes, highestElsewhere, ageMs }

@@ -335,7 +335,7 @@ test('a fenced source does not restore itself, and can follow its successor', as
   await expect(startEmpty({ restoreIfEmpty: true })).rejects.toThrow(/was fenced for the promotion/)
   expect(await run('restore', backupTo, '--dry-run')).toEqual([
     0,
-    expect.stringContaining('do not start it if its standby has taken over'),
+    expect.stringContaining('so the standby may accept writes'),
   ])
   expect(await run('promote', '--release-leases', '--endpoints', standby.endpoints.join())).toEqual(
     SUCCESS,
