@@ -45,7 +45,11 @@ export const READERS: Record<string, Reader> = {
   },
 
   async 'a standby'(site) {
-    const args = [`--standby-of=${site.sourceUrls}`, ...site.tlsFlags('--standby-')]
+    const args = [
+      `--standby-of=${site.sourceUrls}`,
+      ...site.tlsFlags('--standby-'),
+      '--standby-allow-open',
+    ]
     const standby = await site.startCluster('standby', { size: 1, args })
     return async ({ hash }) => {
       const hasIt = async () => (await standby.member(0).status()).revision === hash.revision
@@ -57,7 +61,12 @@ export const READERS: Record<string, Reader> = {
   async 'an import'(site, { keys }) {
     const target = (await site.startCluster('target', { size: 1 })).member(0)
     const from = [`--from=${site.sourceUrls}`, ...site.tlsFlags('--from-')]
-    const child = site.spawn('import', ...from, `--endpoints=${target.endpoint}`)
+    const child = site.spawn(
+      'import',
+      ...from,
+      `--endpoints=${target.endpoint}`,
+      '--allow-open-target',
+    )
     const untilCopied = async (count: number): Promise<void> => {
       const isOver = async () => !child.running || (await keysIn(target)) === count
       await untilEventually(`the target has ${count} keys`, isOver, WAIT_MS)
