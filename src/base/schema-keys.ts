@@ -61,7 +61,7 @@ export function overlapsFolder(pattern: string, folder: Key): boolean {
   return isFolderPattern(pattern) && names.every((name, i) => nameMatcher(wanted[i] ?? '')(name))
 }
 
-/** No schema applies to schemas, quotas or marks, so a wide pattern cannot block changes to them. */
+/** No schema applies to schemas, quotas or marks, so a wide pattern cannot block them. */
 function isReserved(key: Key): boolean {
   return key.startsWith(SCHEMA_PREFIX) || key.startsWith(QUOTA_PREFIX) || isMarkKey(key)
 }

@@ -3,7 +3,7 @@
 import { addressOf, type ServiceInstance } from './service-instance.ts'
 import type { ServiceListing } from './service-listing.ts'
 
-/** Returns a group for each instance. A disabled one still runs, so it is scraped unless it fails. */
+/** Returns a group for each instance. A disabled one is scraped too, unless its check fails. */
 export function targetsOf({
   instances,
   disabled = [],

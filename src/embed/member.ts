@@ -213,7 +213,7 @@ export class EmbeddedMember {
   }
 }
 
-/** By default, only a server with a backup or a source logs: nothing else would show their failure. */
+/** By default, only a server with a backup or a source logs, so that their failures show. */
 function openLogOf({ config, hasLogOptions }: MemberSettings): Log {
   const isSilent = !hasLogOptions && config.backup === undefined && config.standbyOf === undefined
   const opened = openLog({

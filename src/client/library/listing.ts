@@ -78,7 +78,7 @@ export async function ls(
 }
 
 /**
- * etcd's own API reads these two ends as "no end" or "one key". Here they would end every list early.
+ * etcd's own API reads these two ends as "no end" or "one key". Here they would cut a list short.
  */
 function refuseOpenEnd({ to }: ListOptions<AnyKey>): void {
   if (to === undefined || keyOf(to) > ZERO_KEY) return
