@@ -107,7 +107,13 @@ function underLoad() {
     ],
     growth: [{ title: 'growth', script: 'bench soak', minutes: 10, summary: summaries.growth }],
     'long-tests': [
-      { title: 'long tests', script: 'test:long', minutes: 38, summary: summaries.tests },
+      { title: 'long tests', script: 'test:long', minutes: 83, summary: summaries.tests },
+      {
+        title: 'all large revisions',
+        script: 'test:long test/integration/large-revisions',
+        env: { QUORATE_TEST_FACTOR: '3' },
+        summary: summaries.tests,
+      },
     ],
     year: [{ title: "an operator's year", script: 'bench soak --year' }],
   }

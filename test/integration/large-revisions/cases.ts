@@ -19,11 +19,20 @@ export interface Case {
   readonly shape: keyof typeof SHAPES
 }
 
-export const CASES: readonly Case[] = [128, 256, 512].flatMap((mib) =>
-  WAYS.flatMap((way) =>
-    (Object.keys(SHAPES) as Case['shape'][]).map((shape) => ({ mib, way, shape })),
-  ),
-)
+const SIZES_MIB = [512, 128, 256]
+
+/**
+ * Each round has every way with every shape. The sizes rotate, so a single round also has each size
+ * with every way and every shape, and three rounds have all combinations.
+ */
+export function casesOf(rounds: number): Case[] {
+  const shapes = Object.keys(SHAPES) as Case['shape'][]
+  return SIZES_MIB.slice(0, rounds).flatMap((_, round) =>
+    WAYS.flatMap((way, i) =>
+      shapes.map((shape, j) => ({ mib: SIZES_MIB[(round + 2 * i + j) % 3]!, way, shape })),
+    ),
+  )
+}
 
 export function titleOf({ mib, way, shape }: Case): string {
   return `${way} of ${shape} in ${mib} MiB hurts no member, and reaches every reader`

@@ -1,4 +1,5 @@
-import { CASES } from './cases.ts'
+import { TEST_FACTOR } from '../../support/test-factor.ts'
+import { casesOf } from './cases.ts'
 import { testCases } from './scenario.ts'
 
-testCases(CASES, { ttlSeconds: 5, electionMs: 1000 })
+testCases(casesOf(TEST_FACTOR), { ttlSeconds: 5, electionMs: 1000 })
