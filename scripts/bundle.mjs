@@ -154,10 +154,7 @@ async function bundleClient() {
     platform: 'node',
     // Some files that the client shares with the server import prom-client, which it does not use.
     treeshake: { moduleSideEffects: false, manualPureFunctions: YAML_DEFINITIONS },
-    plugins: [
-      { name: 'client-codecs', transform: smallerCodecs },
-      { name: 'client-yaml', transform: smallerYaml },
-    ],
+    plugins: [{ name: 'client-codecs', transform: smallerCodecs }],
   })
   // Short local names make it smaller, and functions and classes keep theirs for stack traces.
   const minify = {
@@ -178,7 +175,7 @@ async function bundleClient() {
 
 /**
  * Drops the encoders of responses and repeated readers, and shortens the names of the codecs'
- * functions. Each would take a user's bundle over the promised 300 kB.
+ * functions. Each would take a user's bundle over the promised 320 kB.
  */
 function smallerCodecs(code, id) {
   if (!slashed(id).endsWith('/codec/generated/etcdserverpb.ts')) return null
@@ -190,20 +187,6 @@ function smallerCodecs(code, id) {
     .replace(/^export (?=function )/gm, '')
     .replace(/\w+/g, shorten)
     .concat(`export { ${exported.map((name) => `${shorten(name)} as ${name}`).join()} }`)
-}
-
-/** Shortens the names of js-yaml's private functions and constants, for the same reason. */
-function smallerYaml(code, id) {
-  if (!slashed(id).endsWith('/js-yaml.mjs')) return null
-  const exported = code.slice(code.lastIndexOf('export {'))
-  // A name with a capital inside is no word of a message.
-  const names = code
-    .match(/(?<=^(?:function|var) )\w+[A-Z]\w+(?=[( ])/gm)
-    .filter((name) => !exported.includes(name) && !code.includes(`.${name}`))
-    .filter((name) => !YAML_DEFINITIONS.includes(name))
-  return code.replace(/[\w$]+/g, (word) =>
-    names.includes(word) ? `y${names.indexOf(word)}` : word,
-  )
 }
 
 /** Makes a reader call an earlier one with the same body. Many responses have only a header. */
