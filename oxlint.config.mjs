@@ -1,6 +1,6 @@
 /**
- * The lint rules. Besides the usual ones they enforce the import order that ARCHITECTURE.md draws, and
- * keep I/O, timers and randomness out of the pure folders.
+ * The lint rules. Besides the usual ones they enforce the import order that ARCHITECTURE.md draws,
+ * and keep I/O, timers and randomness out of the pure folders.
  */
 
 /** Folders without side effects or a clock of their own. They run unchanged in the simulator. */

@@ -88,7 +88,9 @@ type DialSettings =
   | {
       readonly ok: true
       readonly settings: TlsSettings
-      /** The certificate for dialing names no host, so those of the other members may not either. */
+      /**
+       * The certificate for dialing names no host, so those of the other members may not either.
+       */
       readonly lacksHost: boolean
     }
   | { readonly ok: false; readonly message: string }

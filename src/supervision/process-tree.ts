@@ -1,7 +1,7 @@
 /**
  * Finds and signals the processes of a program that runs under a session leader: its descendants,
- * and the members of the sessions that the leader and they have started. Without /proc, it can reach
- * only the program, and the process groups that it or the leader has started.
+ * and the members of the sessions that the leader and they have started. Without /proc, it can
+ * reach only the program, and the process groups that it or the leader has started.
  */
 
 import { listProcesses, type ProcessEntry } from './process-table.ts'

@@ -1,4 +1,6 @@
-/** A command or a server that runs for long does not hand its login to the machine's other users. */
+/**
+ * A command or a server that runs for long does not hand its login to the machine's other users.
+ */
 
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'

@@ -234,7 +234,9 @@ describe.skipIf(isMissing(RELEASE))(suiteName("the last release's examples", REL
       expect(typeCheck('--module', 'node16', ...flags, name)).toBe('')
   }
 
-  test('of the client compile, and print what their page says', async ({ onTestFinished }) => {
+  test('the program for the client compiles, and prints what its page says', async ({
+    onTestFinished,
+  }) => {
     const code = blocksOf(releasedPage('docs/node.md'), 'js').join('\n')
     const program = code.replace('quorate-client', 'quorate/client')
     typeCheckStrictly('released-client.mts', program)
@@ -247,9 +249,9 @@ describe.skipIf(isMissing(RELEASE))(suiteName("the last release's examples", REL
     expect(child.stdout.toString()).toBe(outputPromisedBy(program))
   })
 
-  test('of an embedded server and cluster compile', () => {
+  test('the programs for an embedded server and cluster compile', () => {
     const starts = blocksOf(releasedPage('docs/embedding.md'), 'ts').filter((block) =>
-      /^import \{ start/.test(block),
+      block.startsWith('import { start'),
     )
     expect(starts).toHaveLength(2)
     const program = starts.map((block) => block.replace(/^(?!import )[^]*/m, '{$&}')).join('\n')

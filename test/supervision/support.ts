@@ -45,8 +45,9 @@ export function withDescendants(pid: number): number[] {
 }
 
 /**
- * Starts an interactive shell on a pseudo-terminal, and types the command and `rest`. All its processes end
- * with the test: a command may survive the hang-up, and would write to the next server on its port.
+ * Starts an interactive shell on a pseudo-terminal, and types the command and `rest`. All its
+ * processes end with the test: a command may survive the hang-up, and would write to the next
+ * server on its port.
  */
 export function startInTerminal(words: readonly string[], cwd: string, rest = ''): Child {
   const line = [...serverCommand(), ...words].map((word) => `'${word}'`).join(' ')

@@ -3,6 +3,7 @@
 import type { CommandEntry, FlagSpec, ValueSpec } from '../command-spec.ts'
 import type * as Schemas from '../actions/schemas.ts'
 import type * as Files from '../files/file-commands.ts'
+import { append } from '../value-parsers.ts'
 import { DIFF_FLAGS } from './shared.ts'
 
 const files = (): Promise<typeof Files> => import('../files/file-commands.ts')
@@ -78,7 +79,7 @@ export const SETTINGS_COMMANDS = {
         syntax: '--optional <folder>',
         help: 'let this one of the folders have no keys; may be repeated',
         kind: 'key',
-        parse: (folder, earlier: readonly string[] = []) => [...earlier, folder],
+        parse: append,
       },
     ],
     ...OWN,
