@@ -77,6 +77,7 @@ test("promotes with the member's certificates, which the command lacks", async (
   const { caFile, certFile, keyFile, client } = files
   const source = await start({ certFile, keyFile, trustedCaFile: caFile, clientCertAuth: true })
   const tls = {
+    standbyAllowOpen: true,
     standbyCacert: caFile,
     standbyCert: files.write('client.pem', client.cert),
     standbyKey: files.write('client-key.pem', client.key),

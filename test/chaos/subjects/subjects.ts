@@ -114,7 +114,12 @@ export class Subjects {
   async #startStandby(): Promise<void> {
     const { bed, endpoints } = this.#options
     const { args, clientUrl } = await serverArguments(join(bed.temporaryDirectory(), 'standby'))
-    const source = ['--standby-of', endpoints, ...this.#tlsFlags('--standby-')]
+    const source = [
+      '--standby-of',
+      endpoints,
+      '--standby-allow-open',
+      ...this.#tlsFlags('--standby-'),
+    ]
     const child = this.#spawn([...serverCommand(), ...args, ...source])
     const revision = async (): Promise<number> => {
       const signal = AbortSignal.timeout(METRICS_TIMEOUT_MS)
