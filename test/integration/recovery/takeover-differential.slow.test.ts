@@ -49,6 +49,19 @@ describe.each(['etcd', 'etcd-3.4'])('a takeover of %s', (name) => {
   })
 })
 
+const ETCD = findEtcd()
+
+test.skipIf(isMissing(ETCD))(suiteName("a takeover keeps a promotion's fence", ETCD), async () => {
+  const bed = new TestBed()
+  onTestFinished(() => bed.cleanUp())
+  const first = await bed.startEtcd(programOf(ETCD), { args: FLAGS })
+  const fence = { memberID: String(0xfe00000100000001n), alarm: 'CORRUPT' }
+  await connect(first).ok('Maintenance.Alarm', { ...fence, action: 'ACTIVATE' })
+  await first.stop()
+  const client = connect(await bed.startQuorate({ dataDirectory: first.dataDirectory }))
+  await expect(client.ok('KV.Put', { key: Buffer.from('a') })).rejects.toThrow('corrupt cluster')
+})
+
 async function sendRequests(
   client: GrpcClient,
   seed: number,
