@@ -7,6 +7,9 @@ import { onTimeoutNow } from './transfer.ts'
 import { NO_MEMBER, type MsgApp, type MsgHeartbeat, type MsgReadIndexResp } from './types.ts'
 import { onVoteRequest } from './votes.ts'
 
+const LOST_ENTRIES =
+  'this member lacks entries that it has acknowledged: if its disk has gone back in time, replace the member'
+
 /** AppendEntries (Raft §5.3). */
 export function onAppend(raft: RaftState, message: MsgApp): void {
   const { log } = raft
@@ -58,7 +61,7 @@ export function onHeartbeat(raft: RaftState, message: MsgHeartbeat): void {
   const { id, term, log } = raft
   const { from, round } = message
   if (message.commit > log.lastIndex) {
-    raft.logger.error('ignored a commit index beyond the log', { from, commit: message.commit })
+    raft.logger.error(LOST_ENTRIES, { from, commit: message.commit })
   } else if (raft.offer === undefined) {
     raft.commitTo(message.commit)
   }
