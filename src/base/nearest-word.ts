@@ -3,6 +3,7 @@
 const EDITS_MAX = 3
 /** More than this share of the longer word must need no edit, or the word is not suggested. */
 const SIMILARITY_MIN = 0.4
+const MISSPELLED_LENGTH_MIN = 4
 
 /** Returns the word that needs the fewest edits, and the first in alphabetical order on a tie. */
 export function nearestWord(typed: string, words: readonly string[]): string | undefined {
@@ -18,6 +19,17 @@ export function nearestWord(typed: string, words: readonly string[]): string | u
     }
   }
   return nearest
+}
+
+/** Returns the word that is one edit away. Short words are too often like that by chance. */
+export function misspelledWord(typed: string, words: readonly string[]): string | undefined {
+  if (typed.length < MISSPELLED_LENGTH_MIN) return undefined
+  return words.find(
+    (word) =>
+      word[0] === typed[0] &&
+      Math.abs(word.length - typed.length) <= 1 &&
+      editsBetween(typed, word) === 1,
+  )
 }
 
 /** Counts insertions, deletions, replacements, and swaps of two neighbors. */

@@ -92,6 +92,26 @@ test('a schema on a later page of the response applies too', async () => {
   expect((await apply('/page/', TYPO)).err).toContain('breaks the schema "/page/"')
 })
 
+test.for([
+  ['{"type": "integer", "maximun": 9}', 'did you mean "maximum"?'],
+  ['{"type": "string", "format": "emial"}', 'did you mean "email"?'],
+  ['{"minimum": 1}', 'has no "type"'],
+] as const)('schema set refuses %s, unless it is forced', async ([schema, reason]) => {
+  const { code, err } = await quorate('schema set /typo/* -', schema)
+  expect([code, err]).toEqual([2, expect.stringContaining(reason)])
+  expect((await quorate('schema get /typo/*')).code).toBe(1)
+  await mustSucceed(quorate('schema set /typo/* - --force', schema))
+  await mustSucceed(quorate('schema delete /typo/*'))
+})
+
+test.for([
+  ['/published/*', '{"type": "integer", "format": "uint32", "example": 1, "x-order": 1}'],
+  ['/published/*', '{"type": "string", "format": "url", "markdownDescription": ""}'],
+  ['/published/*/', '{"required": ["a"]}'],
+] as const)('schema set accepts what published schemas have: %s %s', async ([pattern, schema]) => {
+  await mustSucceed(quorate(`schema set ${pattern} -`, schema))
+})
+
 test('schema set counts only its own failures, and has a hint if it covers nothing', async () => {
   await mustSucceed(quorate('put /own/a many'))
   expect(await quorate('schema set /own/* -', '{"type": "integer"}')).toMatchObject({ code: 3 })

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { counted, keysText } from '../../base/amounts.ts'
 import { EMPTY_KEY, type Key } from '../../base/key.ts'
 import { isFolderPattern, keyPattern, SCHEMA_PREFIX } from '../../base/schema-keys.ts'
+import { UsageError } from '../../base/usage-error.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { findInvalidSchemas, remoteCheck, schemaProblems } from '../../client/schema-check.ts'
@@ -32,7 +33,8 @@ export async function setSchema({
   args: [pattern, path],
   client,
   input,
-}: Invocation<readonly [string, string]>): Promise<number> {
+  flags,
+}: Invocation<readonly [string, string], { readonly force?: boolean }>): Promise<number> {
   const file = path === '-' ? await input.rest() : await readFile(path)
   const schema = { key: keyOf(pattern), value: Buffer.from(schemaOfFile(file)) }
   const settings = client.service(SettingsService)
@@ -43,6 +45,8 @@ export async function setSchema({
       'this member runs release 0.4.0, which has no folder schemas; add ** for each key',
     )
   }
+  if (problems.length === 0 && warnings.length > 0 && !flags.force)
+    await refuseMistakes(pattern, String(schema.value))
   await client.kv.put(schema)
   for (const warning of warnings) warn(`Warning: ${visible(warning)}`)
   const { missing } = await settings.awaitSchemas({})
@@ -50,6 +54,17 @@ export async function setSchema({
   warnOfMissing(missing, 'so writes through it are not checked yet')
   const isSound = await checkStored(client, keyOfText(pattern))
   return isSound && missing.length === 0 ? 0 : EXIT_INCOMPLETE
+}
+
+/** A schema with a rule that checks nothing would let bad values pass for good. */
+async function refuseMistakes(pattern: string, text: string): Promise<void> {
+  const { compileSchema, NO_TYPE } =
+    await import('../../server/services/settings/schema-compiler.ts')
+  const { typos, warnings } = compileSchema(text)
+  // A folder is always an object.
+  const lacksType = warnings.includes(NO_TYPE) && !isFolderPattern(pattern)
+  const mistake = typos[0] ?? (lacksType ? `${NO_TYPE}.` : undefined)
+  if (mistake !== undefined) throw new UsageError(`${mistake} Correct it, or add --force`)
 }
 
 export async function getSchema({

@@ -26,11 +26,13 @@ interface Leaf {
 
 export class FolderValidator {
   readonly warnings: readonly string[]
+  readonly typos: readonly string[]
   readonly #validate: ValidateFunction
 
   /** Throws if the schema is invalid. */
   constructor(schema: string) {
-    const { validate, warnings } = compileSchema(schema, true)
+    const { validate, warnings, typos } = compileSchema(schema, true)
+    this.typos = typos
     this.#validate = validate
     this.warnings = warnings
   }

@@ -125,6 +125,9 @@ export const SETTINGS_COMMANDS = {
           PATTERN,
           { syntax: '<file>', help: 'the schema, or - for standard input', kind: 'file' },
         ],
+        flags: [
+          { syntax: '--force', help: 'accept a schema without a type, or with a likely typo' },
+        ],
         ...OWN,
         load: async () => (await schemas()).setSchema,
       },

@@ -5,18 +5,21 @@ import formats from 'ajv-formats'
 import { Ajv2019 } from 'ajv/dist/2019.js'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { RE2JS } from 're2js'
+import { misspelledWord } from '../../../base/nearest-word.ts'
 import { DECIMAL_MULTIPLE } from './decimal-multiple.ts'
 import { bounded } from './value-data.ts'
 
 export interface CompiledSchema {
   readonly validate: ValidateFunction
   readonly warnings: readonly string[]
+  /** Describes each unknown keyword or format that is nearly a known one. */
+  readonly typos: readonly string[]
 }
 
 const DRAFTS = { '2020-12': Ajv2020, '2019-09': Ajv2019, 'draft-07': Ajv, 'draft-06': Ajv }
 /** Helm's charts name no draft in this way. */
 const ANY_DRAFT = /json-schema\.org\/schema#?$/
-const NO_TYPE = 'the schema has no "type", so values of other types pass its rules'
+export const NO_TYPE = 'the schema has no "type", so values of other types pass its rules'
 
 /**
  * Throws if the schema is invalid. With `allErrors`, the validator goes on after the first error.
@@ -53,7 +56,16 @@ export function compileSchema(text: string, allErrors = false): CompiledSchema {
     return true
   }
   Object.assign(ajv, { formats: new Proxy(ajv.formats, { get }) })
-  return { validate: ajv.compile(schema), warnings: [...warnings] }
+  const validate = ajv.compile(schema)
+  const typos = [...warnings].flatMap((warning) => typoIn(warning, ajv) ?? [])
+  return { validate, warnings: [...warnings], typos }
+}
+
+/** Published schemas have many keywords and formats of their own, which are no mistakes. */
+function typoIn(warning: string, ajv: Ajv): string | undefined {
+  const [, kind, name = ''] = /^unknown (keyword|format): "(.*)"$/.exec(warning) ?? []
+  const meant = misspelledWord(name, Object.keys(kind === 'format' ? ajv.formats : ajv.RULES.all))
+  return meant && `the ${kind} "${name}" checks nothing; did you mean "${meant}"?`
 }
 
 function objectOf(schema: unknown): Readonly<Record<string, unknown>> {
