@@ -178,17 +178,17 @@ async function chooseRestorePoint(
   const { timeline, revision, timeMs = Infinity } = options
   const wantsNewest = (timeline ?? revision) === undefined && timeMs > endMsOf(catalog)
   const move = wantsNewest ? await readMove(store, catalog) : undefined
-  if (move !== undefined) {
+  if (!isChosen && elsewhere.length > 0) {
     throw new Error(
-      `the cluster has moved its backup to ${move.location}, which has the later writes; to ` +
-        `restore this older state anyway, add --history ${point.timeline.number}`,
+      `it may be stale, because only the leader writes the backup, and ${elsewhere.join(', ')} did not ` +
+        'write here; compare "quorate backup FOLDER --list" on all members, and if this copy is the ' +
+        `newest, add --history ${point.timeline.number}`,
     )
   }
-  if (isChosen || elsewhere.length === 0) return { point, evidence }
+  if (move === undefined) return { point, evidence }
   throw new Error(
-    `it may be stale, because only the leader writes the backup, and ${elsewhere.join(', ')} did not ` +
-      'write here; compare "quorate backup FOLDER --list" on all members, and if this copy is the ' +
-      `newest, add --history ${point.timeline.number}`,
+    `the cluster has moved its backup to ${move.location}, which has the later writes; to ` +
+      `restore this older state anyway, add --history ${point.timeline.number}`,
   )
 }
 

@@ -40,13 +40,6 @@ export async function stateToRestore(
   const role = latestNote(survey.notes, state.plan.clusterId)?.role
   if (role === 'fenced' || role === 'standby')
     return roleText(repository, role, targetOf(state), remedies)
-  const move = await readMove(store, survey.catalog)
-  if (move !== undefined && !isOffered(move, survey, offers)) {
-    return (
-      `the cluster has moved its backup from ${location} to ${move.location}, which has the later ` +
-      `writes: set --backup-to to that; if it is lost, ${restore}`
-    )
-  }
   const unstarted = await unstartedChoice(store, survey, state)
   if (unstarted !== undefined) {
     return (
@@ -60,7 +53,13 @@ export async function stateToRestore(
   if (other !== undefined)
     return `${location} has changed since the members compared their places, and ${other} now goes first; start this member again`
   const doubt = doubtAbout(config.name, survey, state, own)
-  return doubt === undefined ? state : doubtText(repository, doubt, targetOf(state), remedies)
+  if (doubt !== undefined) return doubtText(repository, doubt, targetOf(state), remedies)
+  const move = await readMove(store, survey.catalog)
+  if (move === undefined || isOffered(move, survey, offers)) return state
+  return (
+    `the cluster has moved its backup from ${location} to ${move.location}, which has the later ` +
+    `writes: set --backup-to to that; if it is lost, ${restore}`
+  )
 }
 
 /** Members may each have their own repository, and have then compared this one with the other. */
