@@ -56,6 +56,7 @@ test.for([
   ['put k', 'standard input is empty'],
   ['put k hello world', 'too many arguments'],
   ['put k new --ignore-value', '--ignore-value takes no value'],
+  ['user add bob:', 'the password is empty'],
   ['get k l m', 'too many arguments'],
   ['defrag 10.0.0.2:2379', 'too many arguments'],
   ['endpoint health 10.0.0.2:2379', 'too many arguments'],

@@ -43,6 +43,8 @@ export async function add(invocation: Invocation<[user: string], PasswordFlags>)
   const [user] = invocation.args
   const { noPassword = false } = invocation.flags
   const [name, given] = newLogin(user, invocation.flags)
+  // `name:$UNSET` must not create a user who can never log in.
+  if (given === '' && !noPassword) throw new UsageError('the password is empty')
   const password = given ?? (await readNewPassword(invocation))
   const request = { name, password, options: { noPassword } }
   await callAndPrint(invocation, auth.userAdd, request, `User ${name} created`)

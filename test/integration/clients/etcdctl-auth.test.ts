@@ -109,6 +109,14 @@ const DIFFERENT = new Set([
   `--user carl:${WRONG} get /config/a`,
 ])
 
+/** Answers the prompts for a password, and for its confirmation. */
+function withPasswords(commands: string): string {
+  return commands.replaceAll(
+    /^quorate (user add|--user) .*/gm,
+    "printf 'other-secret\\n%.0s' 1 2 | $&",
+  )
+}
+
 describe.skipIf(isMissing(etcd, etcdctl))(suiteName('etcdctl: users', etcd, etcdctl), () => {
   const bed = new TestBed()
   let reference: RunningServer
@@ -199,7 +207,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('etcdctl: users', etcd, etcd
 
   async function expectRed({ endpoint }: RunningServer, commands: string): Promise<void> {
     const last = 'quorate --user ann:other-secret get /config/color'
-    const { output } = await run(`${commands}\n${last}\n`, {
+    const { output } = await run(`${withPasswords(commands)}\n${last}\n`, {
       PATH: [installQuorate(bed.temporaryDirectory()), process.env['PATH']].join(delimiter),
       ETCDCTL_ENDPOINTS: endpoint,
     })
