@@ -65,10 +65,12 @@ export function withNewSnapshot(
 /** A member that is cut off sends a snapshot too, which would pass for the newest state. */
 function confirmedRevision(source: BackupSource): Promise<number> {
   return source.currentRevision().catch((error: unknown) => {
-    if (!isMemberFailure(error) && !hasCode(error, STATUS.DATA_LOSS)) throw error
+    const isFenced = hasCode(error, STATUS.DATA_LOSS)
+    if (!isMemberFailure(error) && !isFenced) throw error
+    const advice = isFenced ? 'run "quorate doctor"' : 'name all members in --endpoints'
     throw new Error(
-      `the member cannot confirm that its data is current (${reasonOf(error)}): name all members ` +
-        'in --endpoints; "quorate snapshot save --allow-stale" saves one member\'s data as it is',
+      `the member cannot confirm that its data is current (${reasonOf(error)}): ${advice}; ` +
+        '"quorate snapshot save --allow-stale" saves one member\'s data as it is',
     )
   })
 }

@@ -104,7 +104,8 @@ async function restoreFile(
   if (typeof destination === 'string') return fail(destination, 2)
   // A first member must not get the ids that it had as the founder of the former cluster.
   const identity = destination.identityOf(destination.isFirstMember ? randomUUID() : '')
-  const options = { ...destination, file, identity, skipHashCheck, bumpRevision }
+  const refusesFence = !flags.allowSplitBrain && !flags.copy
+  const options = { ...destination, file, identity, skipHashCheck, bumpRevision, refusesFence }
   const restored = await new Progress().during((progress) =>
     restoreSnapshot({ ...options, onRead: readingProgress(progress, 'restoring') }, LOGGER),
   )
@@ -118,7 +119,12 @@ async function restoreFile(
     warn(`the file does not record its time; it was last modified ${time}`)
   const bump = ['--bump-revision', `${bumpRevision}`]
   showOthers(
-    [location, ...bump, ...(skipHashCheck ? ['--skip-hash-check'] : [])],
+    [
+      location,
+      ...bump,
+      ...(skipHashCheck ? ['--skip-hash-check'] : []),
+      ...(refusesFence ? [] : ['--allow-split-brain']),
+    ],
     destination,
     flags,
   )

@@ -62,6 +62,10 @@ const MEMBER_FLAGS: readonly FlagSpec[] = [
 
 const FILE_FLAGS: readonly FlagSpec[] = [
   {
+    syntax: '--allow-split-brain',
+    help: 'restore a standby or a fenced cluster, although its counterpart may accept writes',
+  },
+  {
     syntax: '--mark-compacted',
     help: 'compact at the raised revision, so that watchers read again; "restore" always does',
   },
@@ -114,10 +118,6 @@ export const RESTORE: CommandSpec = {
     {
       syntax: '--copy',
       help: 'make a second cluster, for a rehearsal or for staging; the backup is only read',
-    },
-    {
-      syntax: '--allow-split-brain',
-      help: 'restore a standby or a fenced cluster, although its counterpart may accept writes',
     },
     {
       syntax: '--first-member',

@@ -62,6 +62,8 @@ export interface RestoreOptions {
   readonly onRead?: OnRead
   /** Reads and checks everything, and writes nothing. */
   readonly isDryRun?: boolean
+  /** Fails for the snapshot of a fenced cluster, whose successor may accept writes. */
+  readonly refusesFence?: boolean
   /** Creates a standby of this cluster. */
   readonly standbyOf?: Pick<StandbyState, 'source' | 'record'>
 }
@@ -72,6 +74,9 @@ export type Restored =
   | { readonly ok: false; readonly message: string }
 
 const FIRST_TERM = 1
+const FENCED =
+  'its cluster was fenced, so the one that replaced it may accept writes; once that one is gone ' +
+  'for good, add --allow-split-brain'
 const USE_ANOTHER = '; use another snapshot'
 
 export async function restoreSnapshot(options: RestoreOptions, logger: Logger): Promise<Restored> {
@@ -153,6 +158,7 @@ export async function restoreHistory(
       result = { ok: true, revision: state.revision, keys, leases: state.leases.length }
       // A fence stopped the cluster of the snapshot, and says nothing about its data.
       const alarms = state.alarms.filter(({ memberId, type }) => !isFence(memberId, type))
+      if (options.refusesFence && alarms.length < state.alarms.length) throw new Error(FENCED)
       const restored = newCheckpoint({ ...state, alarms }, identity, history)
       const checkpoint = asStandby(restored, options.standbyOf)
       return (storage) => storage.state.saveCheckpoint(encodeCheckpoint(checkpoint))

@@ -6,9 +6,12 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { SUPERSEDED_FENCE } from '../../../src/client/fence.ts'
+import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/generated/etcdserverpb.ts'
 import { founding } from '../../../src/server/bootstrap/origin.ts'
 import { restoreSnapshot, type Restored } from '../../../src/server/etcd-files/etcd-restore.ts'
 import { openDataDirectory } from '../../../src/storage/data-directory.ts'
+import { runInProcess } from '../../cli/in-process.ts'
 import { readExpected, unpack } from '../../fixtures/data.ts'
 import { databaseOf } from '../../bbolt/support.ts'
 import { callerOf } from '../../support/clients/direct-calls.ts'
@@ -37,6 +40,20 @@ describe('a restore', () => {
   afterEach(async () => {
     await source.stop()
     await restored.stop()
+  })
+
+  it('refuses the snapshot of a fenced cluster, unless a split brain is allowed', async () => {
+    const server = new TestServer(source.servers[0]!)
+    const { ACTIVATE } = AlarmRequest_AlarmAction
+    const fence = { action: ACTIVATE, alarm: AlarmType.CORRUPT, memberId: SUPERSEDED_FENCE }
+    await server.call('Maintenance.Alarm', fence)
+    writeFileSync(file, Buffer.concat((await download(server)).blobs))
+    const words = ['restore', file, '--data-dir', join(restored.folder, 'a')]
+    expect(await runInProcess(words)).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/its cluster was fenced.*add --allow-split-brain\n$/),
+    })
+    expect((await runInProcess([...words, '--allow-split-brain'])).code).toBe(0)
   })
 
   const restore = (name = 'a', bumpRevision = 0, skipHashCheck = false): Promise<Restored> =>
