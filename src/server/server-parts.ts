@@ -22,6 +22,7 @@ import { CallGuard } from './services/call-guard.ts'
 import { ClientServices } from './services/client-services.ts'
 import { Readmission } from './services/readmission.ts'
 import { SpaceGuard } from './services/space-guard.ts'
+import { eraseLog } from './upkeep/log-eraser.ts'
 
 export interface ServerParts extends Background {
   readonly services: ClientServices
@@ -61,7 +62,7 @@ function observeParts(
 function buildServices(
   parts: Background,
   reconfiguration: Reconfiguration,
-  { member, options, isStopped }: PartsInput,
+  { storage: { log }, member, options, isStopped }: PartsInput,
 ): ClientServices {
   const { applier, raftNode, proposer, readIndex, reads, state, time, watchHub } = parts
   const { schemas, quotas, consensus, metrics, slowRequests, standbyHealth, operations } = parts
@@ -85,7 +86,7 @@ function buildServices(
       schemas,
       quotas,
       reports,
-      retention,
+      eraseLog: () => eraseLog({ log, raftNode, retention, reads, snapshotter: upkeep.snapshotter }),
       keyMemory,
       reconfiguration,
       confirmations,

@@ -86,6 +86,11 @@ export interface RaftLogStore {
   /** Entries <= index need no longer be readable. Frees the compacted ones, in whole segments. */
   dropTail(index: number): Promise<void>
   /**
+   * Starts a new segment, and returns an index: once `compact` and `dropTail` have reached it, no
+   * file has anything that was appended before this call. May run concurrently with append.
+   */
+  seal(): Promise<number>
+  /**
    * Reads durable entries from `first` on, on another thread: at least one, none after `last`, and
    * at most 1 MiB and a group commit. A failure only rejects, and the store goes on.
    */

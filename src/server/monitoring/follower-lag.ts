@@ -28,23 +28,23 @@ interface Track {
 const LEVEL: FollowerLag = { behindMs: 0, isGaining: false }
 
 export class FollowerLags {
+  readonly isConnected: (id: MemberId) => boolean
   readonly #clock: Clock
-  readonly #isConnected: (id: MemberId) => boolean
   readonly #tracks = new Map<MemberId, Track>()
 
   constructor(clock: Clock, isConnected: (id: MemberId) => boolean) {
     this.#clock = clock
-    this.#isConnected = isConnected
+    this.isConnected = isConnected
   }
 
   /** Empty unless this member leads. */
   get connected(): MemberId[] {
-    return [...this.#tracks.keys()].filter(this.#isConnected)
+    return [...this.#tracks.keys()].filter(this.isConnected)
   }
 
   /** An unreachable member has no lag to report: it is reported as unreachable. */
   of(id: MemberId): FollowerLag {
-    return (this.#isConnected(id) ? this.#tracks.get(id)?.lag : undefined) ?? LEVEL
+    return (this.isConnected(id) ? this.#tracks.get(id)?.lag : undefined) ?? LEVEL
   }
 
   /** The time since it last was level, acknowledged new entries, or was receiving a snapshot. */
@@ -68,7 +68,7 @@ export class FollowerLags {
   #sampleOne(id: MemberId, { match, state }: ProgressStatus, commit: number): void {
     const nowMs = this.#clock.nowMs()
     const track = this.#trackOf(id)
-    const isReceiving = state === 'StateSnapshot' && this.#isConnected(id)
+    const isReceiving = state === 'StateSnapshot' && this.isConnected(id)
     const isLevel = match >= track.commit && !isReceiving
     const entries = Math.max(0, commit - match)
     if (isLevel) {
@@ -79,7 +79,7 @@ export class FollowerLags {
     track.match = match
     track.commit = commit
     // The trend starts when entries begin to flow.
-    const earlier = isReceiving || !this.#isConnected(id) ? [] : track.lags.slice(-TREND_SAMPLES)
+    const earlier = isReceiving || !this.isConnected(id) ? [] : track.lags.slice(-TREND_SAMPLES)
     track.lags = [...earlier, entries]
     const isShrinking = entries < (track.lags[0] ?? entries)
     track.lag = {

@@ -8,7 +8,6 @@ import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
 import { MANY_KEYS } from '../apply/many-keys.ts'
 import type { Compactor } from '../upkeep/compactor.ts'
-import type { LogRetention } from '../upkeep/log-retention.ts'
 import type { Leadership } from '../cluster/leadership.ts'
 import type { LeaseLoop } from '../upkeep/lease-loop.ts'
 import { measureSeconds } from '../monitoring/measure.ts'
@@ -70,7 +69,7 @@ export interface ServiceParts {
   readonly schemas: SchemaTable
   readonly quotas: QuotaTable
   readonly reports: MemberReports
-  readonly retention: Pick<LogRetention, 'eraseTail'>
+  readonly eraseLog: () => Promise<void>
   readonly compactor: Compactor
   readonly spaceGuard: SpaceGuard
   readonly keyMemory: KeyMemory
@@ -345,7 +344,7 @@ function newMaintenance(
   noteRole: () => Promise<void>,
 ): MaintenanceService {
   const { applier, raftNode, proposer, readIndex, reads, state, headers } = parts
-  const { retention, compactor, sweepsFinished, standbyHealth, leadership, metrics } = parts
+  const { eraseLog, compactor, sweepsFinished, standbyHealth, leadership, metrics } = parts
   const { quotaBackendBytes, logger, clock } = options
   return new MaintenanceService({
     applier,
@@ -355,7 +354,7 @@ function newMaintenance(
     reads,
     state,
     headers,
-    retention,
+    eraseLog,
     compactor,
     sweepsFinished,
     standbyHealth,

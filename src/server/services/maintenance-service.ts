@@ -40,7 +40,6 @@ import { ETCD_VERSION, STORAGE_VERSION } from '../../config/version.ts'
 import type { TransferOutcome } from '../cluster/leadership.ts'
 import { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
 import type { Compactor } from '../upkeep/compactor.ts'
-import type { LogRetention } from '../upkeep/log-retention.ts'
 import { checkDowngrade } from './downgrade.ts'
 import { Slots } from '../reads/slots.ts'
 import { streamSnapshot } from './snapshot-stream.ts'
@@ -56,7 +55,7 @@ export interface MaintenanceParts {
   readonly proposer: Proposer
   readonly readIndex: Pick<ReadIndex, 'wait'>
   readonly state: StateStore
-  readonly retention: Pick<LogRetention, 'eraseTail'>
+  readonly eraseLog: () => Promise<void>
   readonly compactor: Pick<Compactor, 'purge'>
   /** Resolves once all sweeps have finished. A checkpoint would otherwise do that in one turn. */
   readonly sweepsFinished: () => Promise<void>
@@ -170,7 +169,7 @@ export class MaintenanceService {
   }
 
   async #defragment(): Promise<DefragmentResponseInput> {
-    const { state, compactor, retention, logger, reads, measureDefragment } = this.#parts
+    const { state, compactor, eraseLog, logger, reads, measureDefragment } = this.#parts
     logger.info('starting defragment')
     // Compacted records free no space until they have been deleted.
     await compactor.purge()
@@ -181,7 +180,7 @@ export class MaintenanceService {
         await state.removeOutdatedFiles()
       }),
     )
-    await retention.eraseTail()
+    await eraseLog()
     logger.info('finished defragment')
     // Waiting for it would let any slow client hold up the call.
     if (state.hasOutdatedReads)

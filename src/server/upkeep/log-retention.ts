@@ -66,8 +66,6 @@ export class LogRetention {
   )
   #checkpointIndex = 0
   #lastTailIndex = 0
-  /** The tail never reaches back to this index again. */
-  #erasedIndex = 0
   #sinceCheckMs = 0
   #hasWarnedOfSetting = false
 
@@ -105,10 +103,22 @@ export class LogRetention {
     }
   }
 
-  /** Removes the tail, which may have deleted secrets. A held part goes once it has been sent. */
-  eraseTail(): Promise<void> {
-    this.#erasedIndex = this.#ports.log.compacted
-    return this.#trimNow()
+  /** Returns the connected followers that still need an entry up to `index` from this leader. */
+  followersBefore(index: number): { readonly hasSnapshot: boolean }[] {
+    const { raftNode, lags } = this.#ports
+    return [...raftNode.status().progress].flatMap(([id, { match }]) => {
+      const snapshot = this.#snapshots.get(id)
+      const isBehind = Math.max(match, snapshot?.index ?? 0) < index
+      return isBehind && lags.isConnected(id) ? [{ hasSnapshot: snapshot !== undefined }] : []
+    })
+  }
+
+  /** Drops the entries up to `index`, whoever needs them. A durable checkpoint must cover them. */
+  async erase(index: number): Promise<void> {
+    const { raftNode, log } = this.#ports
+    raftNode.compactLog(index)
+    await log.compact(index)
+    await log.dropTail(index)
   }
 
   /** Resolves when no trimming is in progress. */
@@ -153,13 +163,9 @@ export class LogRetention {
     const entries = this.#options.snapshotCatchUpEntries
     if (entries === undefined) {
       const bytes = Math.min(Math.max(state.bytesInUse, TAIL_BYTES_MIN), TAIL_BYTES_MAX)
-      return Math.max(this.#indexBefore(applied, bytes), roomIndex, this.#erasedIndex)
+      return Math.max(this.#indexBefore(applied, bytes), roomIndex)
     }
-    const wantedIndex = Math.max(
-      this.#checkpointIndex - entries,
-      this.#erasedIndex,
-      this.#startIndex,
-    )
+    const wantedIndex = Math.max(this.#checkpointIndex - entries, this.#startIndex)
     const limitIndex = Math.max(this.#indexBefore(applied, this.#limitBytes), roomIndex)
     if (limitIndex > wantedIndex) this.#warnOfSetting(applied - limitIndex)
     return Math.max(wantedIndex, limitIndex)

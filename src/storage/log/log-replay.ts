@@ -16,13 +16,13 @@ import type { HardState } from '../../raft/types.ts'
 import type { DecodedBlock, LogAnchor, StoredBlock } from './log-block.ts'
 
 /**
- * A block's place in the chain and its last index, or 0 if it has no entries. If a later block
- * overwrote that index, this block is only dropped later than necessary.
+ * A block's place in the chain and its last index, or 0 if it has no entries. A later block that
+ * overwrites entries lowers that index.
  */
 interface BlockMark {
   readonly sequence: number
   readonly checksum: number
-  readonly lastIndex: number
+  lastIndex: number
 }
 
 export class LogReplay {
@@ -102,6 +102,8 @@ export class LogReplay {
     assert(block.sequence === this.#nextSequence, 'blocks are added without gaps')
     assert(block.previousChecksum === this.#checksum, 'a block continues the chain of checksums')
     const first = block.entries[0]
+    if (block.reset) this.#truncateAfter(block.compacted)
+    else if (first !== undefined) this.#truncateAfter(first.index - 1)
     this.#lastIndex = this.lastIndexWith(block)
     if (block.compacted > this.#compacted) this.#compacted = block.compacted
     this.#hardState = block.hardState
@@ -133,6 +135,11 @@ export class LogReplay {
     this.#forgetBefore(this.#head + count)
     assert(count === 0 || this.#anchor.sequence < this.#nextSequence, 'the newest block stays')
     return this.#anchor
+  }
+
+  #truncateAfter(index: number): void {
+    if (index >= this.#lastIndex) return
+    for (const block of this.#blocks) block.lastIndex = Math.min(block.lastIndex, index)
   }
 
   #isDroppable(position: number): boolean {

@@ -75,6 +75,7 @@ export class LogSegments {
   /** The next segment, once it is ready. */
   #next: LogSegment | undefined
   #preparing: Promise<void> | undefined
+  #isSealed = false
 
   /** The caller must have exclusive use of `directory`. */
   constructor(options: LogSegmentsOptions, directory: string) {
@@ -123,11 +124,23 @@ export class LogSegments {
   /** Resolves when the block is on disk. One call at a time, in order. */
   append(sequence: number, bytes: Buffer, options: AppendOptions = {}): Promise<void> {
     const { logSegmentBytes } = this.#files
-    if (this.#newest.bytes >= logSegmentBytes) this.#rotate()
+    if (this.#isSealed || this.#newest.bytes >= logSegmentBytes) this.#rotate()
     this.#lastStart = this.#newest.end
     const appended = this.#newest.append(sequence, bytes, options)
     if (this.#newest.bytes >= logSegmentBytes / 2) this.#prepareNext()
     return appended
+  }
+
+  /** Whether the newest segment was sealed, and no block has gone to the next one yet. */
+  get isSealed(): boolean {
+    return this.#isSealed
+  }
+
+  /** Ends the newest segment before it is full. Resolves when the next one is ready. */
+  async seal(): Promise<void> {
+    this.#isSealed = true
+    this.#prepareNext()
+    await this.#preparing
   }
 
   /** Makes the block of the last `append` readable, once it is on disk. */
@@ -201,6 +214,7 @@ export class LogSegments {
     this.#segments = [...this.#segments, next]
     this.#next = undefined
     this.#preparing = undefined
+    this.#isSealed = false
     full.close().catch((error: unknown) => this.#options.onFailure('closing a segment of', error))
   }
 

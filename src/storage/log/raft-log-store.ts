@@ -202,6 +202,8 @@ class LevelRaftLogStore implements RaftLogStore {
   readonly #onFailure: LogFailure
   readonly #encoder: BlockEncoder
   #appending: Promise<void> | undefined
+  /** The write of the empty block that `seal` adds. The caller's next write waits for it. */
+  #sealing: Promise<void> | undefined
   #compacting: Promise<void>
 
   constructor(
@@ -244,6 +246,7 @@ class LevelRaftLogStore implements RaftLogStore {
   }
 
   append(block: LogBlock, mayBlock = false): Promise<void> {
+    if (this.#sealing !== undefined) return this.#sealing.then(() => this.append(block, mayBlock))
     const { entries } = block
     assertContiguous(entries, this.#replay)
     const { nextSequence, checksum, compacted } = this.#replay
@@ -261,6 +264,7 @@ class LevelRaftLogStore implements RaftLogStore {
   }
 
   async reset(index: number): Promise<void> {
+    while (this.#sealing !== undefined) await this.#sealing
     const { nextSequence, checksum, hardState, compacted } = this.#replay
     assert(index >= compacted, 'a log is not reset below its compacted index', { index, compacted })
     await this.#write({
@@ -286,6 +290,14 @@ class LevelRaftLogStore implements RaftLogStore {
     return this.#shrink(() => this.#segments.dropTail(index))
   }
 
+  async seal(): Promise<number> {
+    await this.#segments.seal()
+    // The newest block is never dropped, so the new segment needs one, even if the log is idle.
+    while (this.#segments.isSealed) await (this.#appending ?? this.#appendEmpty())
+    await this.#appending
+    return this.#replay.lastIndex
+  }
+
   async close(): Promise<void> {
     if (!this.#failStop.failed) {
       await this.#appending
@@ -294,6 +306,11 @@ class LevelRaftLogStore implements RaftLogStore {
     await this.#segments.close()
     await this.#db.close()
     await this.#marker.close()
+  }
+
+  #appendEmpty(): Promise<void> {
+    this.#sealing = this.append({ entries: [] }).then(() => (this.#sealing = undefined))
+    return this.#sealing
   }
 
   #write(block: StoredBlock, mayBlock = false): Promise<void> {

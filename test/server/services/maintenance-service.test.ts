@@ -155,7 +155,7 @@ test('overlapping Defragment calls share one run, and those that come too late o
   member.state.defragment = () => new Promise((resolve) => runs.push(resolve))
   const parts: Partial<MaintenanceParts> = {
     state: member.state,
-    retention: { eraseTail: async () => undefined },
+    eraseLog: async () => undefined,
     compactor: { purge: async () => undefined },
     reads: new SlicedReads(new ManualClock()),
     logger: recordingLogger(),

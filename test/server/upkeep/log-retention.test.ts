@@ -101,14 +101,26 @@ describe('the tail', () => {
     expect(one.kept()).toBe(1)
   })
 
-  test('erasing removes it, and removes a held part once that has been sent', async () => {
+  test('erasing removes it, even the part that is held', async () => {
     const one = leader()
     await one.write(10, 10)
     Object.assign(one.follower, { state: 'StateReplicate', match: 60 })
-    await one.retention.eraseTail()
-    expect(one.kept()).toBe(40)
-    await one.write(1, 0, 40)
-    expect(one.kept()).toBe(1)
+    await one.retention.erase(100)
+    await one.write(1, 0)
+    expect(one.kept()).toBe(0)
+  })
+
+  test('erasing waits only for a connected follower that lacks entries', async () => {
+    const one = leader()
+    await one.write(10, 10)
+    one.follower.match = 60
+    expect(one.retention.followersBefore(60)).toEqual([])
+    expect(one.retention.followersBefore(61)).toEqual([{ hasSnapshot: false }])
+    const index = one.sendSnapshot()
+    expect(one.retention.followersBefore(index)).toEqual([])
+    expect(one.retention.followersBefore(index + 1)).toEqual([{ hasSnapshot: true }])
+    one.follower.isConnected = false
+    expect(one.retention.followersBefore(index + 1)).toEqual([])
   })
 })
 
