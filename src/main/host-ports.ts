@@ -9,9 +9,9 @@ import { CpuThrottling } from '../server/monitoring/cpu-throttling.ts'
 import { HostWatch } from '../server/monitoring/host-watch.ts'
 import { ReleaseCheck } from '../server/monitoring/release-check.ts'
 import type { MemberServer } from '../server/server.ts'
-import { LostFiles } from '../storage/lost-files.ts'
 import type { TlsStatus } from '../tls/renewed-files.ts'
 import type { ClientSockets } from './listeners/client-sockets.ts'
+import type { Rescue } from './rescue.ts'
 import type { Surroundings } from './surroundings.ts'
 
 export interface WatchedParts {
@@ -19,15 +19,15 @@ export interface WatchedParts {
   readonly storage: OpenedStorage
   readonly peers: Pick<Transport, 'tlsStatus'>
   readonly sockets: Pick<ClientSockets, 'tlsStatus'>
+  readonly rescue: Rescue | undefined
 }
 
 export function watchHost(
-  { server: { metrics, view }, storage: { log, paths }, peers, sockets }: WatchedParts,
+  { server: { metrics, view }, storage: { log }, peers, sockets, rescue }: WatchedParts,
   { ownsProcess, clock }: Pick<Surroundings, 'ownsProcess' | 'clock'>,
   { heartbeatIntervalMs }: Pick<Config, 'heartbeatIntervalMs'>,
   logger: Logger,
 ): void {
-  const files = paths && new LostFiles(paths)
   const tls = (): Map<string, TlsStatus> => {
     const all = Object.entries({ client: sockets.tlsStatus, peer: peers.tlsStatus })
     return new Map(all.flatMap(([port, status]) => (status ? [[port, status] as const] : [])))
@@ -44,11 +44,10 @@ export function watchHost(
       }),
     heartbeatIntervalMs,
     diskSpace: () => log.diskSpace(),
-    lostFiles: async () => (await files?.search()) ?? [],
+    lostFiles: async () => (await rescue?.check()) ?? [],
     tls,
     releases: ownsProcess ? releaseCheck(view, logger) : undefined,
     clock,
-    logger,
   })
   metrics.host.register(metrics.registry)
 }

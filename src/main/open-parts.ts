@@ -8,6 +8,7 @@ import { JOB_STOP_MS } from '../server/supervisor.ts'
 import { delay } from '../server/turn.ts'
 import type { ClientSockets } from './listeners/client-sockets.ts'
 import type { DnsSockets } from './listeners/dns-sockets.ts'
+import type { Rescue } from './rescue.ts'
 
 export interface OpenParts {
   readonly config: Config
@@ -15,6 +16,8 @@ export interface OpenParts {
   readonly storage: OpenedStorage
   readonly sockets: ClientSockets
   readonly dns: DnsSockets | undefined
+  /** Undefined if the storage is in memory. */
+  readonly rescue: Rescue | undefined
 }
 
 /** How long a server may take to stop after its disk has failed. */

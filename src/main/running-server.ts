@@ -56,8 +56,10 @@ export class RunningServer {
 
   /**
    * The time that a stop has waited for busy clients so far, plus its longest wait for the jobs.
+   * A rescue has no limit.
    */
   get extraStopMs(): number {
+    if (this.#parts.rescue?.hasBegun === true) return Infinity
     return this.#drain.busyMs + (this.server.jobs.length > 0 ? JOB_STOP_MS : 0)
   }
 
@@ -95,6 +97,8 @@ export class RunningServer {
       traffic: () => sockets.traffic,
       disconnect: () => sockets.disconnect(),
     })
+    await this.#parts.rescue?.finish()
+    if (this.#parts.rescue?.hasBegun === true) return abandon(this.#parts)
     // Stop the backup after the drain, so that it includes every acknowledged write.
     await stopJobs(this.server)
     // Another stopping leader may have chosen this member in the meantime.

@@ -49,7 +49,7 @@ export class Shutdown {
   /** The limit grows while calls are in flight. */
   #exitAtLimit(sinceMs: number): void {
     const leftMs = sinceMs + STOP_LIMIT_MS + (this.server?.extraStopMs ?? 0) - performance.now()
-    if (leftMs > 0) setTimeout(() => this.#exitAtLimit(sinceMs), leftMs)
+    if (leftMs > 0) setTimeout(() => this.#exitAtLimit(sinceMs), Math.min(leftMs, STOP_LIMIT_MS))
     else this.#exit()
   }
 

@@ -36,6 +36,7 @@ import { MemberServer } from '../server/server.ts'
 import { delay } from '../server/turn.ts'
 import { readForceFlag, type ForceFlag } from '../recovery/start/force-flag.ts'
 import type { StorageFailure } from '../storage/failure.ts'
+import { findRescue, rescueAdvice } from '../storage/rescue-files.ts'
 import { readTlsFiles } from '../tls/tls-files.ts'
 import { OriginSearch } from '../recovery/start/origin-search.ts'
 import { ownPeerUrls } from '../config/own-peer-urls.ts'
@@ -49,6 +50,7 @@ import { connectionsMax } from './runtime/file-budget.ts'
 import { StartupProbes } from './listeners/startup-probes.ts'
 import type { MemoryGovernor } from '../memory/governor.ts'
 import { keyHeap } from './runtime/key-heap.ts'
+import { Rescue } from './rescue.ts'
 import type { Surroundings, VacantDirectory } from './surroundings.ts'
 import { abandon, closeStorage, stopJobs, type OpenParts } from './open-parts.ts'
 
@@ -162,14 +164,14 @@ export class StartAttempt {
       if (this.#isOver) return this.#interrupted
     }
     const opened = await this.#surroundings.openStorage((error) => this.#onFatal(error))
-    if (!opened.ok) return dataFailure(opened)
+    if (!opened.ok) return this.#withRescue(dataFailure(opened))
     const { storage } = opened
     this.recoveredCheckpoint = storage.recoveredCheckpoint
     this.#closers.push(() => closeStorage(storage))
     const unusable = checkSelfSigned(config)
     if (unusable !== undefined) return unusable
     const booted = await this.#bootstrap(config, search, storage, heap)
-    if (!booted.ok) return { ...booted, code: 'ERR_CLUSTER' }
+    if (!booted.ok) return this.#withRescue({ ...booted, code: 'ERR_CLUSTER' })
     const { checkpoint, raw } = booted.member
     const { clusterId } = checkpoint
     const { witness } = search
@@ -209,7 +211,7 @@ export class StartAttempt {
   async #serve(
     addresses: Addresses,
     early: EarlyClients,
-    { server, storage, peers }: Omit<WatchedParts, 'sockets'>,
+    { server, storage, peers }: Omit<WatchedParts, 'sockets' | 'rescue'>,
     diagnostics: Diagnostics,
   ): Promise<AttemptResult> {
     const { config } = addresses
@@ -227,7 +229,10 @@ export class StartAttempt {
     if (!listening.ok) return listening
     const { sockets } = listening
     this.#closers.push(() => sockets.close(0))
-    watchHost({ server, storage, peers, sockets }, this.#surroundings, config, log.logger('server'))
+    const logger = log.logger('server')
+    const onFatal = (error: Error): void => this.#onFatal(error)
+    const rescue = storage.paths && new Rescue(server, storage.paths, logger, onFatal)
+    watchHost({ server, storage, peers, sockets, rescue }, this.#surroundings, config, logger)
     let dns: DnsSockets | undefined
     if (config.listenDnsUrls.length > 0) {
       const { DnsSockets: Dns } = await import('./listeners/dns-sockets.ts')
@@ -237,6 +242,7 @@ export class StartAttempt {
       this.#closers.push(() => opened.dns.close())
     }
     await server.start()
+    await rescue?.onStarted()
     const { state, hasEnded } = server.view.applier.standby
     if (config.standbyOf !== undefined && state === undefined && !hasEnded) {
       return { ok: false, code: 'ERR_CLUSTER', message: NO_STANDBY }
@@ -250,7 +256,18 @@ export class StartAttempt {
     }
     sockets.serve()
     logConsoleUrl(config, log)
-    return { ok: true, parts: { config, server, sockets, storage, dns } }
+    return { ok: true, parts: { config, server, sockets, storage, dns, rescue } }
+  }
+
+  /** Names the rescue snapshot, if the previous run has left one. */
+  async #withRescue(failure: StartFailure): Promise<StartFailure> {
+    const found = this.#surroundings.memberFolder?.().then(findRescue)
+    const path = await found?.catch(() => undefined)
+    if (path === undefined) return failure
+    return {
+      ...failure,
+      message: `${rescueAdvice(path)}. The start failed with: ${failure.message}`,
+    }
   }
 
   #onFatal(error: Error): void {

@@ -86,7 +86,8 @@ function buildServices(
       schemas,
       quotas,
       reports,
-      eraseLog: () => eraseLog({ log, raftNode, retention, reads, snapshotter: upkeep.snapshotter }),
+      eraseLog: () =>
+        eraseLog({ log, raftNode, retention, reads, snapshotter: upkeep.snapshotter }),
       keyMemory,
       reconfiguration,
       confirmations,

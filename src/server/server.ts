@@ -10,6 +10,7 @@ import type { ClusterIdentity } from './bootstrap/origin.ts'
 import { SERVER } from './caller.ts'
 import type { Peers } from './cluster/peers.ts'
 import type { ProposedRequest } from './consensus/proposer.ts'
+import { EtcdSnapshot } from './etcd-files/etcd-snapshot.ts'
 import type { MemberView } from './member-view.ts'
 import { HandlingTimes } from './monitoring/handling-times.ts'
 import type { Metrics } from './monitoring/metrics.ts'
@@ -42,6 +43,7 @@ export class MemberServer {
   #isCaughtUp = false
   #onLeading: (() => void) | undefined
   #isDraining = false
+  #isHalted = false
   #isStopped = false
 
   constructor(storage: OpenedStorage, member: Bootstrapped, options: MemberOptions) {
@@ -228,6 +230,28 @@ export class MemberServer {
     this.#parts.services.endStreams()
   }
 
+  /** Takes this member out of its cluster for good. Its state can still be read. */
+  async halt(): Promise<void> {
+    const { leaseLoop, leadership, consensus, upkeep } = this.#parts
+    this.#isHalted = true
+    this.endStreams()
+    leaseLoop.stop()
+    leadership.stop()
+    consensus.endRequests()
+    this.#pulse.stop()
+    await consensus.raftNode.stop()
+    await this.peers.stop()
+    await upkeep.stop()
+  }
+
+  /** Returns the applied state, even if its files were deleted. The caller must close it. */
+  async rescueSnapshot(): Promise<EtcdSnapshot> {
+    const { applier, state, upkeep } = this.#parts
+    upkeep.sweeper.resume()
+    await upkeep.sweeper.finished()
+    return EtcdSnapshot.take(state, () => applier.checkpoint(), true)
+  }
+
   /**
    * Call this after closing the listeners. It takes a last checkpoint, which shortens the restart.
    */
@@ -247,7 +271,7 @@ export class MemberServer {
     await this.#parts.reads.stop()
     await upkeep.stop()
     await consensus.raftNode.stop()
-    await upkeep.finish()
+    if (!this.#isHalted) await upkeep.finish()
     await this.#parts.retention.idle()
     await this.#storage.log.close()
     await this.#storage.state.close()

@@ -48,6 +48,13 @@ export class LostFiles {
     )
   }
 
+  /** Like `search`, but repeats it at once if it has missed a file for the first time. */
+  async confirm(): Promise<string[]> {
+    const lost = await this.search()
+    const isSuspect = [...this.#listings.values()].some(({ missing }) => missing.length > 0)
+    return lost.length === 0 && isSuspect ? this.search() : lost
+  }
+
   async #list(folder: string): Promise<Listing> {
     const names = await readdir(folder).catch(unlessAbsent)
     if (names === undefined) return { names: [], missing: [folder] }

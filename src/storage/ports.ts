@@ -166,9 +166,11 @@ export interface StateStore extends Omit<Backend, keyof Prefetcher>, Prefetcher 
    * Returns a view of all records at the moment `capture` is called, so a checkpoint taken in
    * `capture` matches them exactly. The view holds disk space until it is closed. Rejects with a
    * ViewEndedError if the store is closed or replaced first. A view that does not have
-   * `recordsInUse` records fails at its end, which is fatal to the store.
+   * `recordsInUse` records fails at its end, which is fatal to the store. With
+   * `usesOpenFiles`, the view is slower, but creates no table and can read deleted ones that are
+   * still open.
    */
-  exportRecords<T>(capture: () => T): Promise<Exported<T>>
+  exportRecords<T>(capture: () => T, usesOpenFiles?: boolean): Promise<Exported<T>>
   /**
    * Whether a scan is running, or an export still needs a snapshot of the database. Do not delete
    * records while it is true: see open-reads.ts.

@@ -64,7 +64,6 @@ new HostWatch({
   lostFiles: async () => [],
   tls: () => new Map(),
   clock: view.clock,
-  logger: recordingLogger(),
 }).register(registry)
 registerAccountGauges(
   registry,

@@ -65,8 +65,8 @@ export const files = eachHost(({ lostFiles }, name) => {
   if (lostFiles === 0) return undefined
   return critical(
     `${name} has lost ${counted(lostFiles, 'file')} of its data directory, and will not start again.`,
-    'Do not restart it. Run "quorate snapshot save" now, with one endpoint, and stop whatever deletes files there, such as a cleanup of *.log. ' +
-      'Then replace the affected members, one at a time. Its log names the file.',
+    'Do not restart it. It exits once it has saved a rescue snapshot; if it cannot, its log says why. ' +
+      'Stop whatever deletes files there, such as a cleanup of *.log.',
   )
 })
 

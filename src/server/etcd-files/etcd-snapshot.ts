@@ -40,11 +40,16 @@ export class EtcdSnapshot {
   /**
    * Rejects with a ViewEndedError if the store closes first. The caller must `close` the result.
    */
-  static async take(state: StateStore, checkpoint: () => Checkpoint): Promise<EtcdSnapshot> {
-    const { records, captured } = await state.exportRecords(() => ({
+  static async take(
+    state: StateStore,
+    checkpoint: () => Checkpoint,
+    usesOpenFiles = false,
+  ): Promise<EtcdSnapshot> {
+    const capture = () => ({
       checkpoint: checkpoint(),
       size: { records: state.recordsInUse, bytes: state.bytesInUse },
-    }))
+    })
+    const { records, captured } = await state.exportRecords(capture, usesOpenFiles)
     // A tombstone's key is one byte longer.
     const keys = { ...captured.size, longestKey: REVISION_BYTES + 1 }
     return new EtcdSnapshot(records, captured.checkpoint, keys)

@@ -5,7 +5,7 @@
  */
 
 import type { Registry } from 'prom-client'
-import type { Clock, Logger } from '../../base/ports.ts'
+import type { Clock } from '../../base/ports.ts'
 import type { SyncCounts } from '../../client/diagnosis/facts.ts'
 import {
   RECENT_MINUTES,
@@ -29,9 +29,6 @@ const DISK_INTERVAL_MS = 5000
 const SECONDS_MAX = 60 * RECENT_MINUTES
 const STALL_SECONDS = 30
 const NO_SYNCS = { count: 0, slow: 0 }
-const LOST_FILE =
-  'a file of the data directory was deleted, and this member will not start again: save a ' +
-  'snapshot now, stop whatever deletes files there, and replace this member'
 
 interface Second {
   readonly hasStalled: boolean
@@ -56,13 +53,13 @@ export interface HostPorts {
   readonly roundTripsMs: () => readonly (readonly [MemberId, number])[]
   readonly heartbeatIntervalMs: number
   readonly diskSpace: () => Promise<DiskSpace | undefined>
+  /** Never rejects. */
   readonly lostFiles: () => Promise<readonly string[]>
   /** Has an entry for each kind of port that uses TLS. */
   readonly tls: () => ReadonlyMap<string, TlsStatus>
   /** Runs once a second. An embedded cluster has only one release, so it needs no check. */
   readonly releases?: Pick<ReleaseCheck, 'tick'> | undefined
   readonly clock: Clock
-  readonly logger: Logger
 }
 
 export class HostWatch {
@@ -180,15 +177,11 @@ export class HostWatch {
 
   /** Runs one check at a time, so a disk that hangs takes only one thread of the pool. */
   async #checkDisk(): Promise<void> {
-    const { diskSpace, lostFiles, clock, logger } = this.#ports
+    const { diskSpace, lostFiles, clock } = this.#ports
     this.#dueMs.disk = Infinity
     const space = await diskSpace()
     this.#space = Number.isFinite(space?.freeBytes) ? space : undefined
-    // A search that fails, as for lack of file descriptors, proves nothing.
-    const lost = await lostFiles().catch(() => this.#lostFiles)
-    const [file] = lost.filter((path) => !this.#lostFiles.includes(path))
-    if (file !== undefined) logger.error(LOST_FILE, { file, count: lost.length })
-    this.#lostFiles = lost
+    this.#lostFiles = await lostFiles()
     this.#dueMs.disk = clock.nowMs() + DISK_INTERVAL_MS
   }
 }

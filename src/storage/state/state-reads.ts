@@ -124,13 +124,13 @@ export class StateReads {
    * Under constant writes the buffer is never empty, so the view includes it. Deletions are blocked
    * from the start until the view no longer needs a snapshot of LevelDB.
    */
-  async exportRecords<T>(capture: () => T): Promise<Exported<T>> {
+  async exportRecords<T>(capture: () => T, usesOpenFiles: boolean): Promise<Exported<T>> {
     const { directory, database, flusher } = this.#source
     let scan: TableScan | undefined
     return this.#open.begin(
       async () => {
         await this.#flush()
-        scan = await this.#fixedScan()
+        if (!usesOpenFiles) scan = await this.#fixedScan()
         this.#checkAllowed()
       },
       () => {

@@ -207,9 +207,9 @@ export class LevelStateStore implements StateStore {
     return this.#live.reads.readAll(start)
   }
 
-  async exportRecords<T>(capture: () => T): Promise<Exported<T>> {
+  async exportRecords<T>(capture: () => T, usesOpenFiles = false): Promise<Exported<T>> {
     this.#checkLive()
-    return this.#live.reads.exportRecords(capture)
+    return this.#live.reads.exportRecords(capture, usesOpenFiles)
   }
 
   flush(): Promise<void> {

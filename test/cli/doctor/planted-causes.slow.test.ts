@@ -3,7 +3,6 @@
  * and nothing else, until doctor's advice is followed. The slower cases are in the long tier.
  */
 
-import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -21,19 +20,6 @@ const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
 describe.skipIf(isMissing(PROMETHEUS))(suiteName('the diagnosis', PROMETHEUS), () => {
-  test('finds a cleanup of *.log while a snapshot can still be saved', async (test) => {
-    const site = await ObservedCluster.start(bed, test)
-    const { cluster, patient } = site
-    execFileSync('find', [patient.dataDirectory, '-name', '*.log', '-empty', '-delete'])
-    await site.untilFound('files', /^m3 has lost \d+ files? /, 'QuorateLostFile')
-    await patient.waitForOutput(/will not start again.*member\/log\/\d+\.log/)
-    await site.quorate('snapshot', 'save', join(bed.temporaryDirectory(), 'saved.db'))
-    await cluster.remove((await patient.status()).id, patient)
-    await patient.kill9()
-    await cluster.add()
-    await site.untilHealthy()
-  })
-
   test('finds a disk that fills up before the member fails', async (test) => {
     const disk = await mountTmpfs('64m')
     if (typeof disk === 'string') return test.skip(disk)

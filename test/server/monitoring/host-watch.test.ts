@@ -3,7 +3,6 @@ import { expect, test } from 'vitest'
 import { metricFacts } from '../../../src/client/diagnosis/metric-facts.ts'
 import { CpuThrottling } from '../../../src/server/monitoring/cpu-throttling.ts'
 import { HostWatch } from '../../../src/server/monitoring/host-watch.ts'
-import { recordingLogger } from '../support/doubles.ts'
 
 const LAYOUTS = {
   'its own group of version 1': ['4:cpu,cpuacct:/pod/a\n0::/', '/sys/fs/cgroup/cpu/pod/a'],
@@ -30,7 +29,6 @@ function watched([membership, folder]: readonly [string, string], ownsProcess = 
     lostFiles: async () => [],
     tls: () => new Map(),
     clock: { nowMs: () => 1000 * counts.seconds },
-    logger: recordingLogger(),
   })
   const registry = new Registry()
   watch.register(registry)

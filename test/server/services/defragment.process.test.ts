@@ -52,27 +52,30 @@ test('Defragment keeps a valid saved index, and removes one that names a compact
   expect(filesWith('secret-', folder)).toEqual([])
 })
 
-test.for([0, 4])('Defragment erases the log beside %i writers, and loses nothing', async (count) => {
-  const path = await temporaryDirectory()
-  const { server } = await start(path)
-  await server.call('KV.Put', putRequest({ key: k('secret-key'), value: bytes('secret-value') }))
-  await deleteSecret(server)
-  const put = async (to: TestServer): Promise<number> =>
-    (await to.call<PutResponseInput>('KV.Put', putRequest({ key: k('a') }))).header?.revision ?? 0
-  const run = { isOver: false, revision: 4 }
-  const writers = Array.from({ length: count }, async () => {
-    while (!run.isOver) run.revision = await put(server)
-  })
-  await server.call('Maintenance.Defragment', {})
-  run.isOver = true
-  await Promise.all(writers)
-  expect(filesWith('secret-', path)).toEqual([])
-  await server.call('Maintenance.Defragment', {})
-  await server.server.stop()
-  const again = await start(path)
-  onTestFinished(() => again.server.server.stop())
-  expect(await put(again.server)).toBe(run.revision + 1)
-})
+test.for([0, 4])(
+  'Defragment erases the log beside %i writers, and loses nothing',
+  async (count) => {
+    const path = await temporaryDirectory()
+    const { server } = await start(path)
+    await server.call('KV.Put', putRequest({ key: k('secret-key'), value: bytes('secret-value') }))
+    await deleteSecret(server)
+    const put = async (to: TestServer): Promise<number> =>
+      (await to.call<PutResponseInput>('KV.Put', putRequest({ key: k('a') }))).header?.revision ?? 0
+    const run = { isOver: false, revision: 4 }
+    const writers = Array.from({ length: count }, async () => {
+      while (!run.isOver) run.revision = await put(server)
+    })
+    await server.call('Maintenance.Defragment', {})
+    run.isOver = true
+    await Promise.all(writers)
+    expect(filesWith('secret-', path)).toEqual([])
+    await server.call('Maintenance.Defragment', {})
+    await server.server.stop()
+    const again = await start(path)
+    onTestFinished(() => again.server.server.stop())
+    expect(await put(again.server)).toBe(run.revision + 1)
+  },
+)
 
 test('Defragment does not wait for a snapshot, which keeps its old files until it ends', async () => {
   const { server, state, folder } = await withSecret()

@@ -218,7 +218,14 @@ export class MemberRun {
       return process.sleep(DRAIN_MS)
     }
     const sockets = { close } as unknown as ClientSockets
-    this.#running = new RunningServer({ config, server, storage, sockets, dns: undefined })
+    this.#running = new RunningServer({
+      config,
+      server,
+      storage,
+      sockets,
+      dns: undefined,
+      rescue: undefined,
+    })
     this.serving = { server, client }
   }
 
