@@ -8,7 +8,6 @@ import { JOB_STOP_MS } from '../server/supervisor.ts'
 import { delay } from '../server/turn.ts'
 import type { ClientSockets } from './listeners/client-sockets.ts'
 import type { DnsSockets } from './listeners/dns-sockets.ts'
-import type { Rescue } from './rescue.ts'
 
 export interface OpenParts {
   readonly config: Config
@@ -16,8 +15,8 @@ export interface OpenParts {
   readonly storage: OpenedStorage
   readonly sockets: ClientSockets
   readonly dns: DnsSockets | undefined
-  /** Undefined if the storage is in memory. */
-  readonly rescue: Rescue | undefined
+  /** See rescue.ts. Undefined if the storage is in memory. */
+  readonly rescue: { readonly hasBegun: boolean; finish(): Promise<void> } | undefined
 }
 
 /** How long a server may take to stop after its disk has failed. */

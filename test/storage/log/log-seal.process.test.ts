@@ -32,7 +32,7 @@ test('an append that arrives during the empty block waits for it', async () => {
   let appended: Promise<void> | undefined
   store.append = (empty) => {
     store.append = append
-    queueMicrotask(() => (appended = append({ entries: [entry(1, 1, 'kept')] })))
+    queueMicrotask(() => void (appended = append({ entries: [entry(1, 1, 'kept')] })))
     return append(empty)
   }
   await store.seal()
