@@ -49,7 +49,7 @@ const CHUNKS = [
   { name: 'base', test: /\/src\/base\/(assert|key-range|reason)\.ts$/ },
   {
     name: 'flags',
-    test: /\/src\/(cli\/(commands|output-errors)|config\/(help-layout|default-zone)|base\/(amounts|nearest-word|usage-error))\.ts$/,
+    test: /\/src\/(cli\/(commands|output-errors|process-title)|config\/(help-layout|default-zone)|base\/(amounts|nearest-word|usage-error))\.ts$/,
   },
   {
     name: 'codec',
