@@ -110,3 +110,10 @@ test('--force promotes when the source is out of reach, and names what it could 
   closeBalancer()
   expect(await run(FORCE, standby)).toMatch(/^0 promoted.*cannot reach http:..member.invalid/s)
 })
+
+test('--force needs --lock-ttl if a lease outlasts the default wait', async () => {
+  const { source, standby } = await pair()
+  await source.stop()
+  for (const line of ['promote --force', `promote --force --from ${source.endpoints[0]}`])
+    expect(await run(line, standby)).toMatch(/^1 .*TTL of 600 s, .* add --lock-ttl 600s/s)
+})

@@ -23,7 +23,7 @@ import { REAL_TIME } from '../../standby/real-time.ts'
 import { sourceOver } from '../../standby/source-client.ts'
 import { standbyOver } from '../../standby/standby-client.ts'
 import { Follower } from '../../standby/follower.ts'
-import { statusIfStandby, type StandbyPorts } from '../../standby/ports.ts'
+import { statusIfStandby, type StandbyCluster, type StandbyPorts } from '../../standby/ports.ts'
 import { runPromotionStep } from '../../standby/promotion-steps.ts'
 import { stillFenced } from '../../standby/promotion.ts'
 import { exitOnSignal } from '../client-command.ts'
@@ -121,15 +121,34 @@ async function create(from: ClientOptions, path: string, flags: StandbyFlags): P
 export async function promote(invocation: Invocation<[], PromoteFlags>): Promise<void> {
   const { flags, options, client } = invocation
   const request = requestOf(flags)
-  if (flags.from === undefined && (await promoteInMember(client, request))) return
+  if (flags.from === undefined) {
+    await checkDefaultLockTtl(standbyOver(client), flags)
+    if (await promoteInMember(client, request)) return
+  }
   const from = await sourceOptions({ ...flags, from: flags.from ?? (await recordedUrls(client)) })
-  await withPorts(from, options, (ports) => {
+  await withPorts(from, options, async (ports) => {
+    if (flags.from !== undefined) await checkDefaultLockTtl(ports.standby, flags)
     const abort = new AbortController()
     const run = (): Promise<void> => runPromotionStep(ports, request, abort.signal)
     return interruptible(request, run, () =>
       abort.abort(new Error('the promotion was interrupted')),
     )
   })
+}
+
+/**
+ * Rejects if a lease would outlast the default wait of --force. Waiting for it instead could prolong
+ * an outage by hours, for a lease that never holds a lock.
+ */
+async function checkDefaultLockTtl(standby: StandbyCluster, flags: PromoteFlags): Promise<void> {
+  if (flags.force !== true || flags.lockTtl !== undefined) return
+  if ((await statusIfStandby(standby))?.isPromoted !== false) return
+  const longest = (await standby.leaseTtls()).reduce((a, b) => Math.max(a, b), 0)
+  if (longest * 1000 <= DEFAULT_LOCK_TTL_MS) return
+  throw new Error(
+    `a lease has a TTL of ${longest} s, so a lost lock may outlast the default wait of a minute: ` +
+      `add --lock-ttl ${longest}s, or the longest TTL of your locks and elections if that is shorter`,
+  )
 }
 
 function requestOf(flags: PromoteFlags): PromotionRequest {
