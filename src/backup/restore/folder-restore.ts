@@ -20,6 +20,7 @@ import { usersEntry } from '../chain/ledger.ts'
 import { DamagedPlan } from '../chain/plan-reader.ts'
 import { choosePoint, type ChosenPoint } from '../chain/point-choice.ts'
 import type { PointState } from '../chain/point-reader.ts'
+import { timeText } from '../chain/position.ts'
 import type { BackupTarget } from '../chain/restore-plan.ts'
 import { latestNote, membersSince, readNotes, type MemberNote } from '../ownership/member-notes.ts'
 import { readMove } from '../ownership/move-note.ts'
@@ -85,6 +86,10 @@ export async function restoreFolder(
     if (options.isDryRun !== true) return { ok: false, message: `cannot restore ${file}: ${risk}` }
     warn(risk)
   }
+  const isRecorded = !options.isDryRun && !options.isCopy && options.unattended === undefined
+  const warnOfLink = (error: unknown): void =>
+    warn(`the new cluster's backups will not be linked to their origin: ${reasonOf(error)}`)
+  let isNoted = false
   let damage: DamagedPlan | undefined
   let plan: ReturnType<typeof planOf> | undefined
   const read: ReadHistory = async (pass, history) => {
@@ -106,6 +111,7 @@ export async function restoreFolder(
     } = found
     const by = plan.exact.bumpRevision
     await options.unattended?.onRestored(noteOf(point, plan), plan.clusterId)
+    if (isRecorded) isNoted = await noteRestore(store, point, plan, options, warnOfLink)
     return by === 0 ? state : bump(state, by, (records) => add(records, Infinity))
   }
   const identityOf = (): RestoredIdentity => plan?.identity ?? options.identityOf('')
@@ -118,11 +124,12 @@ export async function restoreFolder(
         '--initial-cluster-token',
     )
   }
-  if (options.isDryRun !== true && options.isCopy !== true && options.unattended === undefined) {
-    await recordRestore(store, point, plan, options, warn).catch((error: unknown) => {
-      warn(`the new cluster's backups will not be linked to their origin: ${reasonOf(error)}`)
-    })
-  }
+  const bid = {
+    clusterId: plan.clusterId,
+    endMs: endMsOf(point.catalog),
+    kind: 'restored',
+  } as const
+  if (isNoted) await placeBid(store, bid).catch(warnOfLink)
   return { ...restored, ...plan }
 }
 
@@ -170,6 +177,7 @@ async function chooseRestorePoint(
   const { owner } = ownershipOf(record, catalog.names)
   const { notes = [] } = (await readNotes(store, catalog.names).catch(unlessChosen)) ?? {}
   const point = await choosePoint(store, options, catalog)
+  refuseGap(point)
   const highestElsewhere = unattended?.highestRevision
   const ageMs = unattended && unattended.wallMs - endMsOf(catalog)
   const evidence = { catalog, memberNotes: notes, highestElsewhere, ageMs }
@@ -189,6 +197,25 @@ async function chooseRestorePoint(
   throw new Error(
     `the cluster has moved its backup to ${move.location}, which has the later writes; to ` +
       `restore this older state anyway, add --history ${point.timeline.number}`,
+  )
+}
+
+/**
+ * Throws if the time lies between the end of a log and a later part of the backup. Plain snapshots
+ * promise nothing in between, and after the backup's end there is no other state to choose.
+ */
+function refuseGap({ catalog, plan, timeline }: ChosenPoint): void {
+  const stale = plan.warnings.find((warning) => warning.kind === 'stale')
+  if (stale === undefined || plan.log === undefined) return
+  const { targetMs, stateMs } = stale
+  const range = timeline.ranges.findLast(({ to }) => to.timeMs === stateMs)
+  assert(range !== undefined, 'a stale state is the end of a range')
+  // `backup --list` rounds the start of a range up to a second, and that time must work.
+  const isListed = targetMs <= Math.ceil(range.from.timeMs / 1000) * 1000
+  if (isListed || targetMs > endMsOf(catalog)) return
+  throw new Error(
+    `it has a hole at ${timeText(targetMs)}; the last state before that is from ` +
+      `${timeText(stateMs)}: use --history ${timeline.number} --rev ${range.to.revision}`,
   )
 }
 
@@ -244,25 +271,29 @@ function noteOf({ timeline }: ChosenPoint, restored: RestoredState): RestoreNote
   return timeline.clusterId === '' ? undefined : { clusterId, timeMs, parent }
 }
 
-/** Records the state that the operator chose, so that an automatic restore does not override it. */
-async function recordRestore(
+/**
+ * Records the state that the operator chose, so that an automatic restore does not override it.
+ * Resolves with whether it could. It runs before the data directory is complete, so that a listing
+ * that lacks the note stops the restore: that listing may lack the last writes too.
+ */
+async function noteRestore(
   store: BackupStore,
   point: ChosenPoint,
   restored: RestoredState,
   options: FolderRestoreOptions,
-  warn: (text: string) => void,
-): Promise<void> {
+  onFailure: (error: unknown) => void,
+): Promise<boolean> {
   const note = noteOf(point, restored)
-  if (note === undefined) return
+  if (note === undefined) return false
   const { timeline, revision, timeMs } = restored.exact
   const isEnd = (options.revision ?? options.timeMs) === undefined
   const chosen = isEnd ? { timeline } : { timeline, revision, timeMs }
   const isChosen = hasTarget(options) || options.clusterId !== undefined
-  if (!(await leaveRestoreNote(store, note, isChosen ? chosen : undefined)))
-    warn(`later writes may be missing: ${staleListingText(store, 'the note of this restore')}`)
-  await placeBid(store, {
-    clusterId: note.clusterId,
-    endMs: endMsOf(point.catalog),
-    kind: 'restored',
-  })
+  const isListed = await leaveRestoreNote(store, note, isChosen ? chosen : undefined).catch(
+    onFailure,
+  )
+  if (isListed !== false) return isListed === true
+  throw new Error(
+    `later writes may be missing: ${staleListingText(store, 'the note of this restore')}`,
+  )
 }

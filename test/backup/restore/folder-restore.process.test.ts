@@ -1,7 +1,7 @@
 /** Restores folders whose files have chosen times, and folders with damage. */
 
 import { createHash } from 'node:crypto'
-import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { prefixRange } from '../../../src/base/key-range.ts'
@@ -20,6 +20,7 @@ import {
 } from '../../../src/backup/ownership/repository-record.ts'
 import { instantText } from '../../../src/client/local-time.ts'
 import { keyOf } from '../../../src/mvcc/kv.ts'
+import { founding } from '../../../src/server/bootstrap/origin.ts'
 import { recordingLogger } from '../../server/support/doubles.ts'
 import { temporaryDirectory } from '../../support/storage/storage.ts'
 import { until } from '../../support/until.ts'
@@ -187,6 +188,9 @@ describe('restore FOLDER', () => {
     expect(await revisionAt(folder, '09:10:00')).toMatch(
       /^it was behind its source at 09:10:00Z, .* is uncertain; use --rev 4, or a later/,
     )
+    expect(await revisionAt(folder, '09:13:01')).toMatch(
+      /^it has a hole at 09:13:01Z; .* 09:13:00Z: use --history 1 --rev 5\n$/,
+    )
     expect(await revisionAt(folder, '09:20:00')).toMatch(
       /^it has a hole from 09:13:00Z to 09:30:00Z; .* --rev 5\n$/,
     )
@@ -212,6 +216,21 @@ describe('restore FOLDER', () => {
     expect(await revisionAt(folder, '09:10:00')).toMatch(
       /the keys are exact, .* those of 09:03:00Z\nrestored revision 4$/,
     )
+  })
+
+  test('refuses a listing that lacks the note of the restore, and leaves no member', async () => {
+    const { store } = await newFolder()
+    const listed = await store.list()
+    store.list = async (prefix = '') => listed.filter(({ name }) => name.startsWith(prefix))
+    const dataDirectory = join(await temporaryDirectory(), 'data')
+    const identityOf = (token: string) =>
+      founding('m', [{ name: 'm', peerUrls: ['http://localhost:2380'] }], token)
+    const options = { dataDirectory, walDirectory: undefined, bumpRevision: undefined, identityOf }
+    expect(await restoreFolder(store, options, recordingLogger())).toMatchObject({
+      ok: false,
+      message: expect.stringContaining('cut short or stale'),
+    })
+    expect(existsSync(join(dataDirectory, 'member'))).toBe(false)
   })
 
   test('warns of any time after the end of the backup', async () => {
