@@ -5,8 +5,8 @@
  */
 
 import { readdirSync, readFileSync, realpathSync } from 'node:fs'
-import { join, resolve } from 'node:path'
-import { isWithin } from '../../storage/paths.ts'
+import { dirname, join, resolve } from 'node:path'
+import { isWithin, statOf } from '../../storage/paths.ts'
 
 export interface MountTables {
   readonly fstab: string
@@ -42,6 +42,13 @@ export function checkMounted(folder: string, tables = LINUX): void {
     if (mounted.has(resolve(point)) || mounted.has(orElse(() => realpathSync(point), ''))) continue
     throw new Error(`${point} is not mounted: mount it, or remove it from ${file}`)
   }
+}
+
+/** Rejects if the folder above `folder` is missing, which is the sign of an undeclared mount. */
+export async function checkParent(folder: string): Promise<void> {
+  const parent = dirname(resolve(folder))
+  if ((await statOf(parent)) !== undefined) return
+  throw new Error(`${parent} does not exist: mount it, or create it if this cluster is new`)
 }
 
 function mountsIn(file: string): Mount[] {

@@ -2,7 +2,7 @@
 
 import { openBackupStore } from '../../backup/stores/store-opening.ts'
 import { schemeOf, type BackupStore } from '../../backup/stores/backup-store.ts'
-import { checkMounted } from '../../backup/stores/missing-mount.ts'
+import { checkMounted, checkParent } from '../../backup/stores/missing-mount.ts'
 import { SYSTEM_CLOCK } from '../../backup/system-clock.ts'
 import { assert } from '../../base/assert.ts'
 import type { Config } from '../../config/config.ts'
@@ -26,8 +26,11 @@ export function backupPorts(asked: Config): BackupPorts {
     repository,
     openStore: async () => {
       await swept
-      // A bare mount point need not be empty: it may hold an older backup.
-      if (schemeOf(repository.location) === undefined) checkMounted(repository.location)
+      if (schemeOf(repository.location) === undefined) {
+        // A bare mount point need not be empty: it may hold an older backup.
+        checkMounted(repository.location)
+        await checkParent(repository.location)
+      }
       return (store ??= await openBackupStore(repository.location, options))
     },
     clock: SYSTEM_CLOCK,
