@@ -11,7 +11,7 @@ import { AlarmType } from '../codec/generated/etcdserverpb.ts'
  */
 const FENCE_ID = /^fe[\da-f]{6}0000/
 
-/** A cluster raises this one by itself, when it finds at its start that it has been replaced. */
+/** A cluster raises this one by itself, when it finds that it has been replaced. */
 export const SUPERSEDED_FENCE = 'fe0000000000ffff'
 
 /** A server lifts a fence only for a call with this metadata, which etcdctl never sends. */

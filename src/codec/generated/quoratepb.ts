@@ -3516,6 +3516,7 @@ export interface BackupReport {
   readonly isStarting: boolean
   readonly isContested: boolean
   readonly publicKeys: readonly string[]
+  readonly wasAbsent: boolean
 }
 
 export interface BackupReportInput {
@@ -3531,6 +3532,7 @@ export interface BackupReportInput {
   isStarting?: boolean | undefined
   isContested?: boolean | undefined
   publicKeys?: readonly string[] | undefined
+  wasAbsent?: boolean | undefined
 }
 
 export function readBackupReport(reader: Reader): BackupReport {
@@ -3546,6 +3548,7 @@ export function readBackupReport(reader: Reader): BackupReport {
   let isStarting = false
   let isContested = false
   const publicKeys: string[] = []
+  let wasAbsent = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -3585,6 +3588,9 @@ export function readBackupReport(reader: Reader): BackupReport {
       case 0x6a:
         publicKeys.push(reader.string())
         break
+      case 0x70:
+        wasAbsent = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
@@ -3602,6 +3608,7 @@ export function readBackupReport(reader: Reader): BackupReport {
     isStarting,
     isContested,
     publicKeys,
+    wasAbsent,
   }
 }
 
@@ -3619,6 +3626,7 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
     isStarting,
     isContested,
     publicKeys,
+    wasAbsent,
   } = message
   let size = 0
   if (location !== undefined && location.length !== 0) {
@@ -3657,6 +3665,9 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
   if (publicKeys !== undefined) {
     for (const value of publicKeys) size += 1 + sizeOfString(value)
   }
+  if (wasAbsent === true) {
+    size += 1 + 1
+  }
   return size
 }
 
@@ -3674,8 +3685,13 @@ export function writeBackupReport(buffer: Buffer, end: number, message: BackupRe
     isStarting,
     isContested,
     publicKeys,
+    wasAbsent,
   } = message
   let pos = end
+  if (wasAbsent === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x70
+  }
   if (publicKeys !== undefined) {
     for (let i = publicKeys.length - 1; i >= 0; i--) {
       const value = publicKeys[i]!

@@ -20,9 +20,11 @@ import {
   type BackupReport,
 } from '../../codec/generated/quoratepb.ts'
 import type { BackupSettings } from '../../config/backup-settings.ts'
+import { NO_MEMBER } from '../../raft/types.ts'
 import type { MemberServer } from '../../server/server.ts'
 import { JOB_STOP_MS, type SetProblem, type SupervisedJob } from '../../server/supervisor.ts'
 import { delay } from '../../server/turn.ts'
+import { Absence } from './absence.ts'
 import type { LeaderStatus } from './leader-backup.ts'
 import type { MemberBackup } from './member-backup.ts'
 import { memberCalls, type IdentitySettings } from './member-calls.ts'
@@ -90,6 +92,7 @@ class BackupJobs {
   readonly #parts: MemberJobParts
   readonly #tails: RevisionTails
   readonly #member: MemberCalls
+  readonly #absence = new Absence()
   #running: RunningBackup | undefined
   /** The member has led since it began to stop, so it must save what it has acknowledged. */
   #hasLedWhileStopping = false
@@ -113,7 +116,11 @@ class BackupJobs {
     this.#parts = parts
     this.#tails = new RevisionTails(server.view.applier, parts.tailBytes)
     const location = locationKeyOf(parts.settings)
-    const phase = { isWriter: () => this.#isWriter(), isStarting: () => this.#isStarting }
+    const phase = {
+      isWriter: () => this.#isWriter(),
+      isStarting: () => this.#isStarting,
+      wasAbsent: () => this.#wasAbsent(),
+    }
     this.#member = memberCalls({ ...parts, ...phase, location, tails: this.#tails })
     server.view.onCommit((commit) => this.#tails.onCommit(commit))
     server.reportBackupWith(() => this.#report())
@@ -139,7 +146,15 @@ class BackupJobs {
     server.observeLeading(() => (this.#hasLedWhileStopping = true))
   }
 
+  #wasAbsent(): boolean {
+    const { view } = this.#parts.server
+    const hasLeader = view.raftNode.leader !== NO_MEMBER
+    return this.#absence.observe(view.wallMs(), hasLeader) || this.#isStarting
+  }
+
   #isCheckDue(): boolean {
+    // The supervisor calls this on every tick.
+    this.#wasAbsent()
     if (this.#nextCheck === undefined) return true
     const { version, atMs } = this.#nextCheck
     return this.#nowMs() >= atMs || version !== this.#version()
@@ -166,12 +181,14 @@ class BackupJobs {
     this.#nextCheck = undefined
     while (!signal.aborted) {
       const version = this.#version()
+      const beganMs = this.#parts.server.view.wallMs()
       const hung = setTimeout(() => setProblem(`${location} does not respond`), LONGEST_LAG_MS)
       const checking = Promise.race([this.#backup().calls.check(), aborted])
       const result = await checking.finally(() => clearTimeout(hung))
       if (result === undefined) return
       this.#publicKeys = result.publicKeys
       this.#noteWritingKey(result.writingKey)
+      this.#absence.onChecked(result.state, beganMs)
       this.#state = result.state ?? this.#state
       if (this.#state?.kind === 'failing') throw new Error(this.#state.reason)
       if (this.#state?.kind === 'ready') {
@@ -307,6 +324,7 @@ class BackupJobs {
       lagMs: this.#isWriter() ? Math.round(this.#lagMs()) : 0,
       restorability: this.#restorability(),
       isStarting: this.#isStarting,
+      wasAbsent: this.#wasAbsent(),
       publicKeys: [...this.#publicKeys],
       isContested: state?.kind === 'failing' && state.isContested,
     }

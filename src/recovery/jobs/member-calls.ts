@@ -17,7 +17,7 @@ import { founding } from '../../server/bootstrap/origin.ts'
 import type { AppliedState } from '../../server/member-view.ts'
 import type { MemberServer } from '../../server/server.ts'
 import { signatureOf } from '../repository/signature.ts'
-import type { MemberCalls, OwnFacts, OtherMember, RestartSettings } from '../ports.ts'
+import type { MemberCalls, OwnFacts, OtherMember, RestartSettings, Successor } from '../ports.ts'
 import { restoreFlagsOf } from '../restore/restore-flags.ts'
 
 export interface IdentitySettings {
@@ -34,6 +34,8 @@ export interface MemberCallParts extends IdentitySettings {
   readonly tails: RevisionTails
   readonly isWriter: () => boolean
   readonly isStarting: () => boolean
+  /** See `Absence`. */
+  readonly wasAbsent: () => boolean
   readonly logger: Logger
 }
 
@@ -53,7 +55,7 @@ export function memberCalls(parts: MemberCallParts): MemberCalls {
       (await server.view.readIndex.wait()) === 'ready' ? factsOf(parts) : undefined,
     timeOf: (revision) => server.view.applier.stamps.timeOf(revision),
     useRepository: (use) => useRepository(parts, use),
-    onReplaced: (repositoryId, lacksWrites) => onReplaced(parts, repositoryId, lacksWrites),
+    onReplaced: (repositoryId, successor) => onReplaced(parts, repositoryId, successor),
     liftFence: () => setFence(parts, false),
     peers: () => peersOf(server),
     log: (level, text) => logger[level](text),
@@ -121,13 +123,19 @@ function useRepository(
 async function onReplaced(
   parts: MemberCallParts,
   placeId: string,
-  lacksWrites: boolean,
+  successor: Successor,
 ): Promise<boolean> {
-  const { server, isWriter, isStarting } = parts
+  const { server, isWriter, isStarting, wasAbsent } = parts
   if (server.view.applier.repositories.isContested) return true
   if (!isWriter()) return !isStarting()
-  const isPeerServing = (await peersOf(server)).some(({ backup }) => backup?.isStarting === false)
-  if (lacksWrites && isStarting() && !isPeerServing && !(await setFence(parts, true))) return false
+  const hasPeerServed = (await peersOf(server)).some(
+    ({ backup }) => backup !== undefined && !backup.isStarting && !backup.wasAbsent,
+  )
+  if (successor !== 'idle copy' && wasAbsent() && !hasPeerServed) {
+    // The restore may be a rehearsal, so a running cluster decides at that one's first write.
+    if (successor === 'idle restore' && !isStarting()) return true
+    if (!(await setFence(parts, true))) return false
+  }
   return useRepository(parts, { placeId, isContested: true })
 }
 

@@ -13,7 +13,7 @@ import { SerialQueue } from '../../base/serial-queue.ts'
 import { versionOf, type OtherMember, type OwnFacts } from '../ports.ts'
 import { encodeOffer, offerOf } from '../restore/offer.ts'
 import { targetOf } from '../restore/restore-texts.ts'
-import { changesOfCopy } from './copy-changes.ts'
+import { changesOfCopy, successorOf, type CopyChanges } from './copy-changes.ts'
 import { FormerRepositories, type FormerParts } from './former-repositories.ts'
 import { formerNote, leaveNote, pruneNotes } from './note-keeping.ts'
 import { rememberedRepositoryId } from './old-memory.ts'
@@ -202,7 +202,7 @@ export class RepositoryKeeper {
     const isCopyIdle = changes === 'none'
     const standing = standingIn({ ...survey, ...own, facts, expectedId, peers, isCopyIdle })
     if (standing.kind !== 'own' && standing.kind !== 'free')
-      return this.#refuse(standing, facts, survey, changes !== 'expiries', expectedId)
+      return this.#refuse(standing, facts, survey, changes, expectedId)
     const isOwned = survey.owner?.owner === facts.clusterId
     assert(isOwned || standing.kind === 'free', 'an own repository names this cluster as its owner')
 
@@ -250,14 +250,17 @@ export class RepositoryKeeper {
   async #refuse(
     refusal: RepositoryRefusal,
     facts: OwnFacts,
-    { newest, owner }: Survey,
-    lacksWrites: boolean,
-    usedId = owner?.id ?? '',
+    survey: Survey,
+    changes: CopyChanges | undefined,
+    usedId = survey.owner?.id ?? '',
   ): Promise<RepositoryState> {
     const { repository, member } = this.#parts
     const isContested = refusal.kind === 'contested'
-    const isReplaced = isContested && refusal.sign === 'successor'
-    if (isReplaced && !(await member.onReplaced(usedId, lacksWrites))) throw new Unsettled()
+    if (isContested && refusal.sign === 'successor') {
+      const successor = await successorOf(this.#parts, survey, facts, changes)
+      if (!(await member.onReplaced(usedId, successor))) throw new Unsettled()
+    }
+    const { newest } = survey
     const state = newest.kind === 'saved' ? targetOf(newest) : undefined
     const reason = repositoryRefusalText(refusal, repository, facts, state)
     return {

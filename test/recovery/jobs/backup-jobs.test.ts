@@ -21,6 +21,7 @@ function leaderJob() {
     isLeading: true,
     view: {
       applier: { repositories: { list: [] } },
+      raftNode: {},
       onCommit: () => undefined,
       wallMs: () => 0,
       clock: { nowMs: () => 0 },

@@ -235,6 +235,40 @@ test.concurrent('production gets its repository back from a rehearsal that ran w
   await comesBackWith(production, ['later', 'production'])
 })
 
+test.concurrent('a frozen cluster fences itself at the first write of its restore, until it is disarmed', async (test) => {
+  const [frozen, repository] = await startProduction(test)
+  const restored = await emptyMember(test)
+  frozen.pause()
+  await restoreInto(restored, repository)
+  restored.launch(flagsOf(restored, 'production', repository))
+  await readyToServe(restored)
+  await restorable(restored)
+  frozen.resume()
+  await frozen.waitForOutput(/with another version of this data/)
+  expect(await isFenced(frozen)).toBe(false)
+
+  await put(restored, 'restored')
+  await untilEventually('the fence', () => isFenced(frozen))
+  const disarm = ['alarm', 'disarm', '--allow-split-brain', '--endpoints', frozen.endpoint]
+  expect((await run(...disarm))[0]).toBe(0)
+  await frozen.terminate()
+  frozen.relaunch()
+  await frozen.waitForOutput(/with another version of this data/)
+  await readyToServe(frozen)
+  expect(await isFenced(frozen)).toBe(false)
+})
+
+test.concurrent('a member founds no cluster while the parent of its repository is missing', async (test) => {
+  const member = await emptyMember(test)
+  const parent = join(bed.temporaryDirectory(), 'mount')
+  member.launch(flagsOf(member, 'production', join(parent, 'production')))
+  expect(await member.exited()).toMatchObject({ code: 1 })
+  expect(member.output).toContain(`${parent} does not exist: mount it`)
+  mkdirSync(parent)
+  member.relaunch()
+  await readyToServe(member)
+})
+
 test.concurrent('a claim ends the timeline that a copy of the volume has continued', async (test) => {
   const [member, repository] = await startProduction(test)
   const original = join(bed.temporaryDirectory(), 'original')

@@ -28,6 +28,7 @@ function newCluster(store = new MemoryStore()) {
   const repositories = new KnownRepositories()
   const standby = { isFollowing: false }
   const state = { nowMs: 0, isStarting: true, isPeerStarting: true, alarms: [] as object[] }
+  const absent = { leader: false, peer: false }
   const propose: MemberServer['propose'] = async (request) => {
     if (request?.case === 'alarm') {
       const { action, memberId, alarm: type } = request.value
@@ -44,13 +45,16 @@ function newCluster(store = new MemoryStore()) {
       alarms: { list: () => state.alarms },
     },
     readIndex: { wait: async () => 'ready' },
-    reports: { of: async () => ({ backup: { isStarting: state.isPeerStarting } }) },
+    reports: {
+      of: async () => ({ backup: { isStarting: state.isPeerStarting, wasAbsent: absent.peer } }),
+    },
     raftNode: {},
   }
   const member = memberCalls({
     ...{ server: { identity: IDENTITY, view, propose }, logger: recordingLogger() },
     ...{ location: store.location, signature: { token: '', peerUrls: [] }, restoreFlags: [] },
     ...{ isWriter: () => true, isStarting: () => state.isStarting },
+    wasAbsent: () => state.isStarting || absent.leader,
   } as unknown as MemberCallParts)
   const parts = {
     ...{ store, member, repository: { location: store.location, s3Endpoint: '' } },
@@ -59,6 +63,7 @@ function newCluster(store = new MemoryStore()) {
   return {
     store,
     state,
+    absent,
     standby,
     start: () => new RepositoryKeeper(parts as unknown as KeeperParts),
   }
@@ -91,6 +96,21 @@ test.for([
     expect(state.alarms).toEqual([])
   },
 )
+
+test.for([
+  ['fences a cluster that was absent as a whole', { leader: true, peer: true }, 1],
+  ['does not fence a cluster whose leader has served', { peer: true }, 0],
+  ['does not fence a cluster whose follower has served', { leader: true }, 0],
+] as const)('a takeover under running members %s', async ([, absences, fences]) => {
+  const { store, state, absent, start } = newCluster()
+  const keeper = start()
+  await keeper.check()
+  Object.assign(state, { isStarting: false, isPeerStarting: false })
+  Object.assign(absent, absences)
+  await takeByCopy(store)
+  await keeper.check()
+  expect(state.alarms).toHaveLength(fences)
+})
 
 test('a cluster takes its repository back from a copy that has saved only shared revisions', async () => {
   const { store, state, start } = newCluster()

@@ -418,19 +418,26 @@ async function rehearsal(scene: Scene): Promise<void> {
   await startInTurn(stage, site)
 }
 
-/** The original stands still for so long that a twin restores, and then goes on. */
+/**
+ * The original stands still, or serves without its repository, for so long that a twin restores.
+ * Only the former may be fenced.
+ */
 async function pausedOriginal(scene: Scene): Promise<void> {
   const { stage, site, laws, probe } = scene
   const staging = secondSite(scene, {})
+  const isFrozen = stage.random.oneIn(2)
   laws.onRehearsal(staging)
   probe.onDamage()
   await beside(scene, staging, async () => {
-    const thaws = site.machines.map(({ run }) => run?.process.freeze())
+    if (isFrozen) laws.owners.onFrozen(site)
+    const thaws = site.machines.map(({ run }) => (isFrozen ? run?.process.freeze() : undefined))
+    for (const { mount } of site.machines) mount.isFailing = !isFrozen
     staging.start()
     await stage.pass(10, 40)
     for (const thaw of thaws) thaw?.()
-    await stage.pass(20, 40)
-    await restartUnfenced(scene)
+    for (const { mount } of site.machines) mount.isFailing = false
+    await stage.pass(35, 45)
+    if (!isFrozen) await restartUnfenced(scene)
   })
   probe.onDamage()
 }

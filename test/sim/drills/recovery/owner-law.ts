@@ -20,6 +20,8 @@ export class OwnerLaw {
   readonly #replaced = new Map<Generation, { mayServe: boolean; lateFiles: number }>()
   /** The members that have run while their cluster accepted a write. */
   readonly #served = new WeakSet<Serving>()
+  /** The members that have stood still together with their whole cluster. */
+  readonly #frozen = new WeakSet<Serving>()
   /** The sites that must serve even after a start of all members. */
   readonly unfenced = new Set<Site>()
 
@@ -50,6 +52,10 @@ export class OwnerLaw {
     if (replaced !== undefined) replaced.mayServe = false
   }
 
+  onFrozen({ machines }: Site): void {
+    for (const { serving } of machines) if (serving) this.#frozen.add(serving)
+  }
+
   onChosen(generation: Generation): void {
     this.#replaced.delete(generation)
   }
@@ -61,7 +67,9 @@ export class OwnerLaw {
   }
 
   onFenced(site: Site): void {
-    const hasServed = site.machines.some(({ serving }) => serving && this.#served.has(serving))
+    const hasServed = site.machines.some(
+      ({ serving }) => serving && this.#served.has(serving) && !this.#frozen.has(serving),
+    )
     if (hasServed) this.#stage.breach(10, `${site.name} has stopped serving`)
     else if (this.unfenced.has(site)) this.#stage.breach(10, `${site.name} is fenced at its start`)
   }

@@ -9,7 +9,8 @@
  * 8. No revision is used twice for different data.
  * 9. A replaced cluster saves nothing. If it was down as a whole then, it does not serve its old
  *    state.
- * 10. Whatever another cluster or a person does to the repository, a serving cluster keeps serving.
+ * 10. Whatever another cluster or a person does to the repository, a serving cluster keeps serving,
+ *     unless it has stood still as a whole.
  * 11. At every instant that a backup offers, `--at` gives the keys that the cluster had then.
  */
 

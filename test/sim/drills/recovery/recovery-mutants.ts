@@ -57,7 +57,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
     seed: 26,
     bug: 'old disks come back after a restore, and their data is served',
     file: 'recovery/jobs/member-calls.ts',
-    was: 'isStarting() && !isPeerServing',
+    was: 'wasAbsent() && !hasPeerServed',
     is: 'false',
   },
   {
@@ -65,7 +65,7 @@ export const RECOVERY_MUTANTS: readonly (Mutant & { readonly seed: number })[] =
     seed: 116,
     bug: 'a serving cluster stops when it loses its repository',
     file: 'recovery/jobs/member-calls.ts',
-    was: 'isStarting() && !isPeerServing',
+    was: 'wasAbsent() && !hasPeerServed',
     is: 'true',
   },
   {
