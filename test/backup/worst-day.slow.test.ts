@@ -111,7 +111,7 @@ describe('after the server has come back empty', () => {
     ).says(/^saved/)
     await pruned(store)
     expect.soft(await restored(folder)).toMatch(CHOICES)
-    expect(await restored(folder, '--at', friday)).toBe('revision 3 with 2 keys')
+    expect(await restored(folder, '--at', friday)).toMatch(/a hole .* --history 1 --rev 3/)
     expect(await restored(folder, '--history', '1')).toBe('revision 3 with 2 keys')
     expect((await quorate('backup', folder, '--list')).stderr).toContain(
       'history 2: the source went back or lost its data',
@@ -168,7 +168,6 @@ describe('after the server has come back empty', () => {
   test('a revision of both timelines is refused, and never gives one cluster ID', async () => {
     const { source, folder, recording } = await newBackup()
     await recording.stop()
-    const before = new Date().toISOString()
     await source.server.clear()
     const next = await Recording.start(source, folder)
     await next.says(/^saved/)
@@ -176,7 +175,7 @@ describe('after the server has come back empty', () => {
     await next.stored(await source.put('d'))
     await next.stop()
     const [old, recent] = [
-      await restoreMember(folder, 1, '--at', before),
+      await restoreMember(folder, 1, '--history', '1'),
       await restoreMember(folder, 2, '--at', 'now'),
     ]
     expect([old.stdout, recent.stdout]).toEqual(
