@@ -38,6 +38,7 @@ export class Rescue {
   readonly #stopping = new AbortController()
   #lost: readonly string[] = []
   #running: Promise<void> | undefined
+  #isLastCheck = false
 
   constructor(
     server: MemberServer,
@@ -48,7 +49,8 @@ export class Rescue {
     this.#server = server
     this.#folder = dirname(paths.state)
     const files = new LostFiles(paths)
-    this.#search = new SharedRun(() => files.confirm())
+    // Two searches that are seconds apart keep a passing state from stopping a healthy member.
+    this.#search = new SharedRun(() => (this.#isLastCheck ? files.confirm() : files.search()))
     this.#logger = logger
     this.#onFatal = onFatal
   }
@@ -79,6 +81,7 @@ export class Rescue {
 
   /** Call this after the last client was answered. A rescue gets one more attempt. */
   async finish(): Promise<void> {
+    this.#isLastCheck = true
     await this.check()
     this.#stopping.abort()
     await this.#running

@@ -29,8 +29,8 @@ export class LostFiles {
 
   /**
    * Returns the paths that were missing in this search and in the previous one. A single search
-   * could catch LevelDB between a change of its manifest and of its files. Rejects if a folder
-   * cannot be read.
+   * could catch LevelDB between a change of its manifest and of its files. Rejects if a folder or
+   * a manifest cannot be read.
    */
   async search(): Promise<string[]> {
     const listings = new Map<string, Listing>()
@@ -48,7 +48,7 @@ export class LostFiles {
     )
   }
 
-  /** Like `search`, but repeats it at once if it has missed a file for the first time. */
+  /** A last search, which is repeated at once if it misses a file for the first time. */
   async confirm(): Promise<string[]> {
     const lost = await this.search()
     const isSuspect = [...this.#listings.values()].some(({ missing }) => missing.length > 0)
@@ -70,8 +70,10 @@ export class LostFiles {
 
 async function neededIn(folder: string, present: ReadonlySet<string>): Promise<string[]> {
   if (![...present].some((name) => name.startsWith('MANIFEST-'))) return ['MANIFEST']
+  if (!present.has('CURRENT')) return ['CURRENT']
   const version = await readVersion(folder)
-  if (typeof version !== 'object') return ['CURRENT']
+  // A read can fail for lack of file descriptors, or meet a half-written record.
+  if (typeof version !== 'object') throw new Error(`cannot read the manifest in ${folder}`)
   const tables = [...version.tables.keys()].map((number) => fileName(number, 'ldb'))
   return version.logNumber === 0 ? tables : [fileName(version.logNumber, 'log'), ...tables]
 }

@@ -1,4 +1,4 @@
-import { readdirSync, renameSync } from 'node:fs'
+import { readdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { expect, onTestFinished, test } from 'vitest'
@@ -51,4 +51,10 @@ test('the files that LevelDB itself replaces are not lost', async () => {
     expect(await files.search()).toEqual([])
     await Promise.all(rewrites)
   }
+})
+
+test('a manifest that cannot be read proves no loss', async () => {
+  const { folder, files } = await openDatabases()
+  writeFileSync(join(folder, 'state', 'CURRENT'), 'MANIFEST-unreadable\n')
+  await expect(files.confirm()).rejects.toThrow('cannot read the manifest')
 })
