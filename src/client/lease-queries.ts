@@ -21,12 +21,34 @@ export async function grantedTtls(
   ids: Iterable<bigint>,
 ): Promise<ReadonlyMap<bigint, number>> {
   const ttls = new Map<bigint, number>()
+  await askAboutEach(ids, async (id) => {
+    const { grantedTtl } = await client.lease.leaseTimeToLive({ id })
+    if (grantedTtl > 0) ttls.set(id, grantedTtl)
+  })
+  return ttls
+}
+
+/**
+ * Returns the longest TTL of a lock or an election in seconds, or 0. Such a key ends with its
+ * lease's ID. Other leases may last for hours, as those of Kubernetes's events do.
+ */
+export async function longestLockTtl(client: EtcdClient): Promise<number> {
+  let longest = 0
+  await askAboutEach(await listLeases(client), async (id) => {
+    const { grantedTtl, keys } = await client.lease.leaseTimeToLive({ id, keys: true })
+    if (keys.some((key) => key.endsWith(`/${id.toString(16)}`)))
+      longest = Math.max(longest, grantedTtl)
+  })
+  return longest
+}
+
+async function askAboutEach(
+  ids: Iterable<bigint>,
+  askAbout: (id: bigint) => Promise<void>,
+): Promise<void> {
   const pending = [...ids]
   const ask = async (): Promise<void> => {
-    for (let id = pending.pop(); id !== undefined; id = pending.pop()) {
-      const { grantedTtl } = await client.lease.leaseTimeToLive({ id })
-      if (grantedTtl > 0) ttls.set(id, grantedTtl)
-    }
+    for (let id = pending.pop(); id !== undefined; id = pending.pop()) await askAbout(id)
   }
   try {
     await Promise.all(Array.from({ length: CALLS_AT_ONCE }, ask))
@@ -34,5 +56,4 @@ export async function grantedTtls(
     // After a failure, the other loops stop too.
     pending.length = 0
   }
-  return ttls
 }

@@ -110,8 +110,8 @@ export interface StandbyCluster extends Comparable {
   releaseLeases(): Promise<StandbyStatus>
   /** Works on an ordinary cluster too. */
   clusterId(): Promise<string>
-  /** Returns the granted TTL of each lease, in seconds. */
-  leaseTtls(): Promise<readonly number[]>
+  /** In seconds, or 0 if there is no lock or election. */
+  longestLockTtl(): Promise<number>
   /** Counts the keys in [key, rangeEnd). */
   count(key: Key, rangeEnd: Key): Promise<number>
 }

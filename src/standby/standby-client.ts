@@ -1,7 +1,7 @@
 /** The standby, over gRPC. */
 
 import type { EtcdClient } from '../client/etcd-client.ts'
-import { grantedTtls, listLeases } from '../client/lease-queries.ts'
+import { longestLockTtl } from '../client/lease-queries.ts'
 import { isRefusal } from '../client/refusals.ts'
 import { StandbyService } from '../codec/generated/standbypb.ts'
 import { withFailures } from './call-failures.ts'
@@ -22,7 +22,7 @@ export function standbyOver(client: EtcdClient, spare?: EtcdClient): StandbyClus
     clusterId: async () => (await headerOf(client)).clusterId,
     hash: (revision) => hashOf(client, revision),
     keysDigest: (revision) => keysDigestOf(client, revision),
-    leaseTtls: async () => [...(await grantedTtls(client, await listLeases(client))).values()],
+    longestLockTtl: () => longestLockTtl(client),
     count: async (key, rangeEnd) =>
       (await client.kv.range({ key, rangeEnd, countOnly: true })).count,
   }

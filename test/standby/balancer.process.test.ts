@@ -111,8 +111,14 @@ test('--force promotes when the source is out of reach, and names what it could 
   expect(await run(FORCE, standby)).toMatch(/^0 promoted.*cannot reach http:..member.invalid/s)
 })
 
-test('--force needs --lock-ttl if a lease outlasts the default wait', async () => {
+test('--force needs --lock-ttl if a lock outlasts the default wait, but not for a lease', async () => {
   const { source, standby } = await pair()
+  const longestWith = async (key: string): Promise<number> => {
+    await clientOf(source).ok('KV.Put', { key: Buffer.from(key), lease: 1 })
+    await expect.poll(() => run(`get ${key}`, standby)).toContain(key)
+    return portsOf(source, standby).standby.longestLockTtl()
+  }
+  expect([await longestWith('/events/a'), await longestWith('/lock/1')]).toEqual([0, 600])
   await source.stop()
   for (const line of ['promote --force', `promote --force --from ${source.endpoints[0]}`])
     expect(await run(line, standby)).toMatch(/^1 .*TTL of 600 s, .* add --lock-ttl 600s/s)

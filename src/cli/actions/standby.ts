@@ -137,17 +137,17 @@ export async function promote(invocation: Invocation<[], PromoteFlags>): Promise
 }
 
 /**
- * Rejects if a lease would outlast the default wait of --force. Waiting for it instead could prolong
- * an outage by hours, for a lease that never holds a lock.
+ * Rejects if a copied lock would outlast the default wait of --force. Waiting for it instead could
+ * prolong an outage by hours.
  */
 async function checkDefaultLockTtl(standby: StandbyCluster, flags: PromoteFlags): Promise<void> {
   if (flags.force !== true || flags.lockTtl !== undefined) return
   if ((await statusIfStandby(standby))?.isPromoted !== false) return
-  const longest = (await standby.leaseTtls()).reduce((a, b) => Math.max(a, b), 0)
+  const longest = await standby.longestLockTtl()
   if (longest * 1000 <= DEFAULT_LOCK_TTL_MS) return
   throw new Error(
-    `a lease has a TTL of ${longest} s, so a lost lock may outlast the default wait of a minute: ` +
-      `add --lock-ttl ${longest}s, or the longest TTL of your locks and elections if that is shorter`,
+    `a lock has a TTL of ${longest} s, so a lost one may outlast the default wait of a minute: ` +
+      `add --lock-ttl ${longest}s, or less if two holders of that lock do no harm`,
   )
 }
 

@@ -77,7 +77,7 @@ export const PROMOTE: CommandSpec = {
     },
     {
       syntax: '--lock-ttl <duration>',
-      help: 'with --force: the longest TTL of your locks, to wait for first (default: 1m, if no lease is longer)',
+      help: 'with --force: the longest TTL of your locks, to wait for first (default: 1m, if no lock is longer)',
       parse: (text) => (parseDurationMs(text) === 0 ? 0 : parseTimeout(text)),
     },
     {

@@ -218,7 +218,7 @@ export class DrillProcess {
       compact: (revision) => rpc.compact({ revision }),
       prepare: () => rpc.prepare({}),
       releaseLeases: () => rpc.releaseLeases({}),
-      leaseTtls: () => Promise.reject(new Error('a drill always names its lock TTL')),
+      longestLockTtl: () => Promise.reject(new Error('a drill always names its lock TTL')),
       clusterId: () => ask(() => cluster.id),
       hash: (revision) => ask(() => hashOf(cluster, revision)),
       keysDigest: (revision) => ask(() => keysOf(cluster, revision)),
