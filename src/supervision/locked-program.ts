@@ -1,6 +1,6 @@
 /**
- * Runs the program of `lock`, which must be gone before its lease can expire. Counting
- * from the last renewal, it gets SIGTERM after 70% of the TTL and SIGKILL after 90%.
+ * Runs the program of `lock`, which must be gone before its lease can expire. Counting from the
+ * last renewal, it gets SIGTERM after 70% of the TTL and SIGKILL after 90%.
  */
 
 import type { KeptLease } from '../client/locks/kept-lease.ts'

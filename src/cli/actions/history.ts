@@ -57,7 +57,7 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
   let count = 0
   let compacted = 0
   let isAbridged = false
-  // It asks for whole values, because a part of a secret may not be recognized as one.
+  // The query asks for whole values, because a part of a secret may not be recognized as one.
   const query = { ...range, limit: flags.limit }
   const pages =
     from === undefined
