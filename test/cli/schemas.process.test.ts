@@ -19,6 +19,7 @@ const SHOP = JSON.stringify({
   required: ['workers', 'db'],
   additionalProperties: false,
 })
+const DRAFT = '"$schema": "https://json-schema.org/draft/2020-12/schema"'
 const TYPO = 'worker: 800\ndb: {port: 1}'
 
 function apply(folder: string, yaml: string, flags = ''): Promise<Printed> {
@@ -93,7 +94,8 @@ test('a schema on a later page of the response applies too', async () => {
 })
 
 test.for([
-  ['{"type": "integer", "maximun": 9}', 'did you mean "maximum"?'],
+  ['{"type": "integer", "max": 9}', '"max" is unknown'],
+  [`{${DRAFT}, "type": "integer", "maximun": 9}`, 'did you mean "maximum"?'],
   ['{"type": "string", "format": "emial"}', 'did you mean "email"?'],
   ['{"minimum": 1}', 'has no "type"'],
 ] as const)('schema set refuses %s, unless it is forced', async ([schema, reason]) => {
@@ -105,8 +107,8 @@ test.for([
 })
 
 test.for([
-  ['/published/*', '{"type": "integer", "format": "uint32", "example": 1, "x-order": 1}'],
-  ['/published/*', '{"type": "string", "format": "url", "markdownDescription": ""}'],
+  ['/published/*', `{${DRAFT}, "type": "integer", "format": "uint32", "example": 1}`],
+  ['/published/*', '{"type": "string", "x-order": 1}'],
   ['/published/*/', '{"required": ["a"]}'],
 ] as const)('schema set accepts what published schemas have: %s %s', async ([pattern, schema]) => {
   await mustSucceed(quorate(`schema set ${pattern} -`, schema))

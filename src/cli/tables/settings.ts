@@ -126,7 +126,7 @@ export const SETTINGS_COMMANDS = {
           { syntax: '<file>', help: 'the schema, or - for standard input', kind: 'file' },
         ],
         flags: [
-          { syntax: '--force', help: 'accept a schema without a type, or with a likely typo' },
+          { syntax: '--force', help: 'accept a schema without a type, or with an unknown keyword' },
         ],
         ...OWN,
         load: async () => (await schemas()).setSchema,

@@ -12,22 +12,23 @@ import { bounded } from './value-data.ts'
 export interface CompiledSchema {
   readonly validate: ValidateFunction
   readonly warnings: readonly string[]
-  /** Describes each unknown keyword or format that is nearly a known one. */
+  /** Describes each unknown keyword or format that is probably meant as a rule. */
   readonly typos: readonly string[]
 }
 
 const DRAFTS = { '2020-12': Ajv2020, '2019-09': Ajv2019, 'draft-07': Ajv, 'draft-06': Ajv }
 /** Helm's charts name no draft in this way. */
 const ANY_DRAFT = /json-schema\.org\/schema#?$/
-export const NO_TYPE = 'the schema has no "type", so values of other types pass its rules'
+export const NO_TYPE =
+  'a rule of the schema has no "type" that it applies to, so other values pass it'
 
 /**
  * Throws if the schema is invalid. With `allErrors`, the validator goes on after the first error.
  */
 export function compileSchema(text: string, allErrors = false): CompiledSchema {
   // With $async, Ajv would return a promise, which counts as a pass.
-  const { $schema = '2020-12', $async: _, ...schema } = objectOf(bounded(JSON.parse(text)))
-  const draft = String($schema).replace(ANY_DRAFT, '2020-12')
+  const { $schema, $async: _, ...schema } = objectOf(bounded(JSON.parse(text)))
+  const draft = String($schema ?? '2020-12').replace(ANY_DRAFT, '2020-12')
   const [, Draft] = Object.entries(DRAFTS).find(([name]) => draft.includes(name)) ?? []
   if (Draft === undefined) throw new Error(`$schema must name ${Object.keys(DRAFTS).join(', ')}`)
   const warnings = new Set<string>()
@@ -57,15 +58,19 @@ export function compileSchema(text: string, allErrors = false): CompiledSchema {
   }
   Object.assign(ajv, { formats: new Proxy(ajv.formats, { get }) })
   const validate = ajv.compile(schema)
-  const typos = [...warnings].flatMap((warning) => typoIn(warning, ajv) ?? [])
+  const typos = [...warnings].flatMap(
+    (warning) => typoIn(warning, ajv, $schema !== undefined) ?? [],
+  )
   return { validate, warnings: [...warnings], typos }
 }
 
-/** Published schemas have many keywords and formats of their own, which are no mistakes. */
-function typoIn(warning: string, ajv: Ajv): string | undefined {
-  const [, kind, name = ''] = /^unknown (keyword|format): "(.*)"$/.exec(warning) ?? []
+/** A published schema names its draft, and may have many keywords and formats of its own. */
+function typoIn(warning: string, ajv: Ajv, isPublished: boolean): string | undefined {
+  const [, kind, name] = /^unknown (keyword|format): "(?!x-)(.*)"$/.exec(warning) ?? []
+  if (name === undefined) return undefined
   const meant = misspelledWord(name, Object.keys(kind === 'format' ? ajv.formats : ajv.RULES.all))
-  return meant && `the ${kind} "${name}" checks nothing; did you mean "${meant}"?`
+  if (meant !== undefined) return `the ${kind} "${name}" checks nothing; did you mean "${meant}"?`
+  return isPublished ? undefined : `the ${kind} "${name}" is unknown, and checks nothing.`
 }
 
 function objectOf(schema: unknown): Readonly<Record<string, unknown>> {
