@@ -101,8 +101,9 @@ describe('after the server has come back empty', () => {
   test('a restore refuses and shows both timelines, and retention keeps the good one', async () => {
     const { source, folder, recording } = await newBackup(clockAt(-3 * DAY_MS))
     await recording.stop()
+    // A time in the second in which the backup began would still count as a part of it.
     const friday = new Date(
-      recording.backup.status.log!.recorder!.stored.timeMs + 500,
+      recording.backup.status.log!.recorder!.stored.timeMs + 1500,
     ).toISOString()
     await source.server.clear()
     const store = fastStore(folder)
