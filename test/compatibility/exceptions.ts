@@ -29,4 +29,18 @@ export const EXCEPTIONS: readonly Exception[] = [
       question.includes(' gets SIG') &&
       path === '.worked',
   },
+  {
+    name: 'apply refuses a source without keys',
+    reason: 'The output of a program that had failed looked like a deployment.',
+    covers: ({ kind, path, now }) =>
+      kind === 'a source without keys' && path === '.exits.apply' && now === 1,
+  },
+  {
+    name: 'a lower bound for the revision at a compacted time',
+    reason: 'A search for the changes since that time skipped those that a compaction had kept.',
+    covers: ({ kind, path, old, now }) =>
+      kind.includes('/RevisionAt ') &&
+      path.endsWith('earliest_revision') &&
+      Number(now) < Number(old),
+  },
 ]

@@ -163,8 +163,9 @@ async function through(member: Member, name: string, one: File): Promise<Answer>
     kvs: { key: string; value?: string }[]
   }
   const exported = await member.run(['export', folder, `--format=${one.exportedAs}`])
+  const isEmpty = kvs.length === 1 && atob(kvs[0]!.value ?? '') === 'earlier'
   return {
-    kind: name,
+    kind: isEmpty ? 'a source without keys' : name,
     question: `${source.join(' ')} in ${one.savedAs}: ${JSON.stringify(contents)}`,
     value: {
       exits: { diff: diff.exit, apply: apply.exit },
