@@ -26,9 +26,10 @@ export const NO_TYPE =
  * Throws if the schema is invalid. With `allErrors`, the validator goes on after the first error.
  */
 export function compileSchema(text: string, allErrors = false): CompiledSchema {
+  const given = objectOf(bounded(JSON.parse(text)))
   // With $async, Ajv would return a promise, which counts as a pass.
-  const { $schema, $async: _, ...schema } = objectOf(bounded(JSON.parse(text)))
-  const draft = String($schema ?? '2020-12').replace(ANY_DRAFT, '2020-12')
+  const { $schema = '2020-12', $async: _, ...schema } = given
+  const draft = String($schema).replace(ANY_DRAFT, '2020-12')
   const [, Draft] = Object.entries(DRAFTS).find(([name]) => draft.includes(name)) ?? []
   if (Draft === undefined) throw new Error(`$schema must name ${Object.keys(DRAFTS).join(', ')}`)
   const warnings = new Set<string>()
@@ -58,9 +59,7 @@ export function compileSchema(text: string, allErrors = false): CompiledSchema {
   }
   Object.assign(ajv, { formats: new Proxy(ajv.formats, { get }) })
   const validate = ajv.compile(schema)
-  const typos = [...warnings].flatMap(
-    (warning) => typoIn(warning, ajv, $schema !== undefined) ?? [],
-  )
+  const typos = [...warnings].flatMap((warning) => typoIn(warning, ajv, '$schema' in given) ?? [])
   return { validate, warnings: [...warnings], typos }
 }
 
