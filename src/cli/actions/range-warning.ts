@@ -3,12 +3,11 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { keysText } from '../../base/amounts.ts'
 import type { Invocation } from '../command-spec.ts'
 import { quote } from '../formats/go-text.ts'
 import { warn } from '../output.ts'
 import { confirm } from '../question.ts'
-import { rangeOf, type RangeArgs } from './request.ts'
+import type { RangeArgs } from './request.ts'
 
 /** As in etcdctl. */
 const PAUSE_MS = 2000
@@ -19,13 +18,8 @@ export async function confirmRange(
   args: RangeArgs,
 ): Promise<void> {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return pauseBeforeRange(args)
-  // A user may have the right to delete keys without the right to count them.
-  const found = await invocation.client.kv
-    .range({ ...rangeOf(args, {}), countOnly: true })
-    .catch(() => undefined)
-  const keys = found === undefined ? 'all keys' : keysText(found.count)
   warn('Two keys stand for the range between them. To skip this question, add --range.')
-  await confirm(invocation, `Delete ${keys} ${boundsText(args)}?`)
+  await confirm(invocation, `Delete all keys ${boundsText(args)}?`)
 }
 
 export async function pauseBeforeRange(args: RangeArgs): Promise<void> {
