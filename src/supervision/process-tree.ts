@@ -30,7 +30,7 @@ export class ProcessTree {
    * longer be found through its parent once that parent has exited.
    */
   #sessions: Set<number>
-  /** The start time of each process in the last scan. They too are remembered for that reason. */
+  /** The start time of each process in the last scan, so that an orphan stays in the tree. */
   #known = new Map<number, number>()
   /** Whether the leader has stayed in the command's group, which holds other processes too. */
   readonly #sharesGroup: boolean
