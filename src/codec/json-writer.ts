@@ -12,6 +12,8 @@ const TWO_32 = 4294967296
 const EXACT_HIGH = 1 << 20
 /** How much of a large message is turned into text at a time. */
 const PIECE_LENGTH = 128 * 1024
+/** Base64 needs no padding for a multiple of three, and a text this short is cheap to collect. */
+const BASE64_PIECE_BYTES = 48 * 1024
 
 interface LongNumber {
   /** Carries the sign. */
@@ -38,6 +40,20 @@ export function jsonPieces(type: JsonMessage, bytes: Uint8Array): Generator<stri
   return new MessageText(type, new Reader(bytes)).pieces()
 }
 
+/**
+ * Like `jsonOf`, as UTF-8 in a buffer of its own. It converts a long message twice, first for its
+ * size, because the whole text would leave several times its size in garbage.
+ */
+export function jsonBytes(type: JsonMessage, bytes: Uint8Array): Uint8Array {
+  if (bytes.length <= PIECE_LENGTH) return new TextEncoder().encode(jsonOf(type, bytes))
+  let size = 0
+  for (const piece of jsonPieces(type, bytes)) size += Buffer.byteLength(piece)
+  const text = Buffer.allocUnsafeSlow(size)
+  let at = 0
+  for (const piece of jsonPieces(type, bytes)) at += text.write(piece, at)
+  return text
+}
+
 class MessageText {
   text = '{'
   readonly #type: JsonMessage
@@ -58,19 +74,20 @@ class MessageText {
 
   *pieces(): Generator<string, void> {
     do {
-      yield* this.#longMessages()
+      yield* this.#longFields()
       if (this.text.length >= PIECE_LENGTH) yield this.#take()
     } while (this.readField())
     yield this.text
   }
 
-  /** Converts the next fields in pieces of their own, as long as they are long messages. */
-  *#longMessages(): Generator<string, void> {
+  /** Converts the next fields in pieces of their own, while they are long messages or bytes. */
+  *#longFields(): Generator<string, void> {
     const reader = this.#reader
     while (reader.end - reader.pos > PIECE_LENGTH) {
       const start = reader.pos
       const field = this.#type.byId[reader.tag() >>> 3]
-      const isLong = field?.message !== undefined && reader.view().length > PIECE_LENGTH
+      const isDivisible = field?.message !== undefined || field?.type === 'bytes'
+      const isLong = isDivisible && reader.view().length > PIECE_LENGTH
       reader.pos = start
       if (!isLong) return
       if (field.isRepeated) this.#beginElement(field)
@@ -78,7 +95,7 @@ class MessageText {
       yield this.#take()
       reader.tag()
       const outer = reader.enter()
-      yield* new MessageText(field.message, reader).pieces()
+      yield* field.message ? new MessageText(field.message, reader).pieces() : base64Pieces(reader)
       reader.leave(outer)
     }
   }
@@ -146,6 +163,17 @@ class MessageText {
     this.#list = undefined
     this.text += ']'
   }
+}
+
+/** Reads up to the reader's end. */
+function* base64Pieces(reader: Reader): Generator<string, void> {
+  yield '"'
+  while (reader.pos < reader.end) {
+    const start = reader.pos
+    reader.pos = Math.min(start + BASE64_PIECE_BYTES, reader.end)
+    yield base64Slice.call(reader.bytes, start, reader.pos)
+  }
+  yield '"'
 }
 
 function isDefault(field: JsonField, value: string): boolean {

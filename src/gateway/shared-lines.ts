@@ -1,5 +1,7 @@
 /** Converts a large message to a line of JSON once for all the streams that send it. */
 
+import type { JsonMessage } from '../codec/json-types.ts'
+import { jsonBytes, jsonOf } from '../codec/json-writer.ts'
 import type { MessageSlice, SharedMessage } from '../rpc/message-parts.ts'
 
 /**
@@ -8,6 +10,7 @@ import type { MessageSlice, SharedMessage } from '../rpc/message-parts.ts'
 const TEXTS = new WeakMap<ArrayBufferLike, Map<string, WeakRef<ArrayBufferLike>>>()
 
 const LIST_END = ']}'
+const LINE_END = '}\n'
 
 /**
  * Equal messages share their line. Those that differ only in their head, as with another watch ID,
@@ -15,17 +18,16 @@ const LIST_END = ']}'
  */
 export function sharedLine(
   { head, body }: SharedMessage,
-  toJson: (bytes: Uint8Array) => string,
+  type: JsonMessage,
   onCopied: (bytes: number) => void,
 ): Buffer {
   return cachedText(body, head.join(), () => {
-    const start = Buffer.from(`{"result":${toJson(head).slice(0, -1)},`)
-    const rest = cachedText(body, 'body', () =>
-      new TextEncoder().encode(`${toJson(body).slice(1)}}\n`),
-    )
-    const line = Buffer.allocUnsafeSlow(start.length + rest.length)
+    const start = Buffer.from(startOf(type, head))
+    const rest = textOf(type, body).subarray(1)
+    const line = Buffer.allocUnsafeSlow(start.length + rest.length + LINE_END.length)
     line.set(start)
     line.set(rest, start.length)
+    line.write(LINE_END, start.length + rest.length)
     onCopied(line.length)
     return line
   })
@@ -45,22 +47,22 @@ export interface LinePart {
  * Converts the slices of long messages. Streams that use the same object share its measurements.
  */
 export class SlicedLines {
-  readonly #toJson: (bytes: Uint8Array) => string
+  readonly #type: JsonMessage
 
-  constructor(toJson: (bytes: Uint8Array) => string) {
-    this.#toJson = toJson
+  constructor(type: JsonMessage) {
+    this.#type = type
   }
 
   /** Counts the slice's elements, and the comma or bracket before them. */
   readonly sizeOf = (body: Uint8Array): number => {
-    const text = this.#textOf(body)
+    const text = textOf(this.#type, body)
     return text.length - text.indexOf('[') - LIST_END.length
   }
 
   partOf({ head, body, leftBytes }: MessageSlice, lineEnd: string): LinePart {
-    const text = this.#textOf(body)
+    const text = textOf(this.#type, body)
     const list = text.subarray(head ? 1 : text.indexOf('[') + 1, -LIST_END.length)
-    const start = head ? `{"result":${this.#toJson(head).slice(0, -1)},` : ','
+    const start = head ? startOf(this.#type, head) : ','
     const end = Buffer.from(`${LIST_END}}${lineEnd}`)
     return {
       start: Buffer.from(start),
@@ -69,11 +71,15 @@ export class SlicedLines {
       leftBytes: leftBytes + end.length,
     }
   }
+}
 
-  /** A body alone is an object with one list: `{"events":[…]}`. */
-  #textOf(body: Uint8Array): Buffer {
-    return cachedText(body, 'list', () => new TextEncoder().encode(this.#toJson(body)))
-  }
+function startOf(type: JsonMessage, head: Uint8Array): string {
+  return `{"result":${jsonOf(type, head).slice(0, -1)},`
+}
+
+/** A body alone is an object with one list: `{"events":[…]}`. */
+function textOf(type: JsonMessage, body: Uint8Array): Buffer {
+  return cachedText(body, 'body', () => jsonBytes(type, body))
 }
 
 /** `make` must return a view of a whole buffer. */

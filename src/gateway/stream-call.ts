@@ -40,6 +40,7 @@ import type { ConnectionAccount } from '../memory/connection-account.ts'
 const WAITING_BYTES_MAX = 64 * 1024
 /** The most that a stream pays for a text that others may share. */
 const SHARED_CHARGE_BYTES = 256 * 1024
+const WHOLE_LINE_BYTES = 1024 * 1024
 const HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' }
 const WATCH = '/etcdserverpb.Watch/Watch'
 const SLICED_LINES = new Map<JsonMessage, SlicedLines>()
@@ -118,10 +119,8 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
     try {
       const message = state.draftInParts(response)
       state.onSent(message)
-      const hasRoom =
-        message instanceof MessageSlice
-          ? this.#writeSlice(message)
-          : this.#write(this.#lineOf(message))
+      const slice = sliceOf(message)
+      const hasRoom = slice ? this.#writeSlice(slice) : this.#write(this.#lineOf(message))
       if (hasRoom) this.#charge(-this.#unreadBytes)
       return hasRoom
     } catch (thrown) {
@@ -240,10 +239,10 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
   }
 
   #lineOf(message: EncodedMessage): Buffer {
-    const toJson = (bytes: Uint8Array): string => jsonOf(this.#route.types.response, bytes)
+    const { response } = this.#route.types
     if (message instanceof SharedMessage)
-      return sharedLine(message, toJson, (bytes) => this.#charge(bytes))
-    const line = Buffer.from(`{"result":${toJson(wholeOf(message))}}\n`)
+      return sharedLine(message, response, (bytes) => this.#charge(bytes))
+    const line = Buffer.from(`{"result":${jsonOf(response, wholeOf(message))}}\n`)
     this.#charge(line.length)
     return line
   }
@@ -255,6 +254,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
   }
 
   #writeSlice(slice: MessageSlice): boolean {
+    if (!this.#hasStarted) this.#start(200)
     const lines = slicedLinesOf(this.#route)
     const { start, list, end, leftBytes } = lines.partOf(slice, this.#isWebSocket ? '' : '\n')
     this.#isInLine = end === undefined
@@ -305,8 +305,15 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost, Uploader {
 // Services, the applier and the pools call these, outside the connection's own callbacks.
 guardMethods(StreamCall, ['end', 'fail', 'onUploadResumed'])
 
+/** A slice is written in parts, which saves a long message a copy of its text. */
+function sliceOf(message: EncodedMessage): MessageSlice | undefined {
+  if (message instanceof MessageSlice) return message
+  const isLong = message instanceof SharedMessage && message.body.length > WHOLE_LINE_BYTES
+  return isLong ? new MessageSlice(message.head, message.body, 0) : undefined
+}
+
 function slicedLinesOf({ types: { response } }: Route): SlicedLines {
-  const lines = SLICED_LINES.get(response) ?? new SlicedLines((bytes) => jsonOf(response, bytes))
+  const lines = SLICED_LINES.get(response) ?? new SlicedLines(response)
   SLICED_LINES.set(response, lines)
   return lines
 }

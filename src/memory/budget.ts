@@ -159,6 +159,8 @@ function divide(totalBytes: number, source: 'setting' | 'container' | 'machine')
     longestResponseBytes: Math.floor(
       Math.max(Math.min(budgetBytes / 2, (freeBytes * 2) / 3), budgetBytes - 256 * MIB),
     ),
+    /** One write may copy this much of the stored values. Every member holds it several times. */
+    copiedBytes: Math.floor(budgetBytes / 32),
     /** The heap of the thread that checks values against schemas. */
     schemaHeapBytes: Math.min(Math.floor(budgetBytes / 4), 512 * MIB),
   }

@@ -251,6 +251,12 @@ export function buildBackground(core: Core, input: PartsInput): Background {
   })
   const committed = new CommittedEntries({
     applier,
+    state,
+    // No client has waited for this memory, so the log does.
+    onCopied: (bytes) => {
+      accounts.governor.onAllocated(2 * bytes)
+      if (accounts.governor.isTight) core.backlog.rest()
+    },
     raftNode,
     proposer,
     metrics,

@@ -14,6 +14,8 @@ import { LogWriter } from '../../src/backup/continuous/log-writer.ts'
 import { Recorder } from '../../src/backup/continuous/recorder.ts'
 import type { BackupSource } from '../../src/backup/ports.ts'
 import type { Position } from '../../src/backup/chain/position.ts'
+import type { BackupStore } from '../../src/backup/stores/backup-store.ts'
+import { FolderStore } from '../../src/backup/stores/folder-store.ts'
 import { keyFromText } from '../../src/base/key.ts'
 import { encodeTombstone } from '../../src/mvcc/kv.ts'
 import { nextTurn } from '../../src/server/turn.ts'
@@ -27,7 +29,7 @@ const BASE = { revision: 1, timeMs: NINE }
 let timeMs = NINE
 let ids = 0
 
-function newWriter(store: MemoryStore, from: Position, fileBytes: number): LogWriter {
+function newWriter(store: BackupStore, from: Position, fileBytes: number): LogWriter {
   const clock = { wallMs: () => ++timeMs, nowMs: () => 0, sleep: async () => undefined }
   const newId = (): string => String(ids++).padStart(8, '0')
   const { signal } = new AbortController()
@@ -50,7 +52,7 @@ function addSlice(log: LogWriter, all: Buffer[], firstSub: number, count: number
 }
 
 /** Returns the records of each revision, and the ids of the logged leases. */
-async function contentsOf(store: MemoryStore): Promise<[Buffer[][], Set<bigint>]> {
+async function contentsOf(store: BackupStore): Promise<[Buffer[][], Set<bigint>]> {
   const revisions: Buffer[][] = []
   const leases = new Set<bigint>()
   for await (const entries of new LogReader(store, await readChain(store, CHAIN), BASE).entries()) {
@@ -128,6 +130,17 @@ test('the log has each revision whole or not at all, whatever happens to two wri
     expect(readdirSync(scratch)).toEqual([])
   })
   await fc.assert(law)
+})
+
+test('a file that is written between two slices leaves the large revision alone', async () => {
+  const store = new FolderStore(await temporaryDirectory())
+  const log = newWriter(store, BASE, 4000)
+  const records = recordsOf(2, 9, 600)
+  log.addContact()
+  await addSlice(log, records, 0, 8)
+  await log.flush()
+  await addSlice(log, records, 8, 1)
+  expect((await contentsOf(store))[0]).toEqual([records])
 })
 
 test('a backup that cannot store a large revision does not claim to be complete', async () => {

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { encodeJson } from '../../src/codec/json-reader.ts'
 import { MESSAGES } from '../../src/codec/generated/json-schema.ts'
 import { messageType } from '../../src/codec/json-types.ts'
-import { jsonOf, jsonPieces } from '../../src/codec/json-writer.ts'
+import { jsonBytes, jsonOf, jsonPieces } from '../../src/codec/json-writer.ts'
 import { CodecError } from '../../src/codec/wire.ts'
 import {
   arbitraryOf,
@@ -132,6 +132,15 @@ test('the pieces of a large response add up to the whole', () => {
   const pieces = [...jsonPieces(response, encodeJson(response, text))]
   expect(pieces.length).toBeGreaterThan(3)
   expect(pieces.join('')).toBe(text)
+})
+
+test.each([300_000, 300_001, 300_002])('a value of %i bytes is cut into pieces too', (length) => {
+  const kv = { key: btoa('k'), value: btoa('xyz'.padEnd(length, 'abcde')), lease: '7' }
+  const text = JSON.stringify({ header: { revision: '7' }, kvs: [kv, kv], count: '2' })
+  const bytes = encodeJson(response, text)
+  const lengths = Array.from(jsonPieces(response, bytes), (piece) => piece.length)
+  expect(Math.max(...lengths)).toBeLessThan(200_000)
+  expect(Buffer.from(jsonBytes(response, bytes)).toString()).toBe(text)
 })
 
 test("a long response inside a transaction's response is cut into pieces too", () => {

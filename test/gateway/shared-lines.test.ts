@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { keyFromText } from '../../src/base/key.ts'
 import { encodeWatchResponse, WatchService } from '../../src/codec/generated/etcdserverpb.ts'
 import { methodTypes } from '../../src/codec/json-types.ts'
@@ -17,13 +17,14 @@ test('equal messages share a line, and each part of a body is converted once', (
     encodeWatchResponse({ header: { revision: 2 }, watchId, fragment: true }),
   )
   const messages = heads.flatMap((head) => parts.map((part) => new SharedMessage(head, part)))
-  const toJson = vi.fn((bytes: Uint8Array) => jsonOf(response, bytes))
   const onCopied = vi.fn()
+  const conversions = vi.spyOn(TextEncoder.prototype, 'encode')
+  onTestFinished(() => conversions.mockRestore())
   for (const message of messages) {
-    const line = sharedLine(message, toJson, onCopied)
+    const line = sharedLine(message, response, onCopied)
     expect(String(line)).toBe(`{"result":${jsonOf(response, message.whole())}}\n`)
-    expect(sharedLine(message, toJson, onCopied).buffer).toBe(line.buffer)
+    expect(sharedLine(message, response, onCopied).buffer).toBe(line.buffer)
   }
   expect(onCopied).toHaveBeenCalledTimes(messages.length)
-  expect(toJson).toHaveBeenCalledTimes(messages.length + parts.length)
+  expect(conversions).toHaveBeenCalledTimes(parts.length)
 })

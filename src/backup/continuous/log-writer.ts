@@ -170,10 +170,9 @@ export class LogWriter {
   }
 
   async #addSlice(records: Uint8Array[], isLast: boolean, fields: BatchFields): Promise<void> {
-    const { store, writer } = this.#parts
     const spool = (this.#unfinished ??= new RevisionSpool(
-      store,
-      this.#fileOf('revisions', writer, this.received).name,
+      this.#parts.store,
+      this.#loneName(this.received),
       Math.min(this.#fileBytes, SPOOL_BYTES),
     ))
     await spool.add(records)
@@ -192,7 +191,7 @@ export class LogWriter {
     this.#seal('revisions')
     const { usersVersion, received: from } = this
     const to = { revision: from.revision + 1, timeMs: Math.max(nowMs, from.timeMs + 1) }
-    const { name } = this.#fileOf('revisions', (this.#parts.newId ?? randomId)(), to)
+    const name = this.#loneName(to)
     if (!(await this.#flushUpTo(from))) return
     const entry = { time: to.timeMs, first: to.revision, ...fields }
     await spool.store({ name, usersVersion, entry })
@@ -237,6 +236,11 @@ export class LogWriter {
     this.#sealed.push({ file, bytes: this.#encoder.finish(file.name, usersVersion), usersVersion })
     this.#from = this.received
     this.#encoder = new LogEncoder()
+  }
+
+  /** Returns a name with a new writer's id, which none of this writer's other files can have. */
+  #loneName(to: Position): string {
+    return this.#fileOf('revisions', (this.#parts.newId ?? randomId)(), to).name
   }
 
   #fileOf(kind: LogFile['kind'], writer: string, to: Position): LogFile {

@@ -61,6 +61,8 @@ export class Consensus {
   readonly headers: ResponseHeaders
   readonly proposer: Proposer
   readonly readIndex: ReadIndex
+  /** While this returns true, clients' writes wait. */
+  holdsWrites: (() => boolean) | undefined
   readonly #ports: ConsensusPorts
   readonly #logBacklog: LogBacklog
   readonly #pauseRecovery: PauseRecovery
@@ -191,7 +193,7 @@ export class Consensus {
       get applyBacklog() {
         return raftNode.committedIndex - applier.appliedIndex
       },
-      hasRoomFor: (bytes) => backlog.hasRoomFor(bytes),
+      acceptsWrite: (bytes) => backlog.hasRoomFor(bytes) && this.holdsWrites?.() !== true,
       // A sole voter's clients have no other member to go to.
       isRecovering: () => !raftNode.isSoleVoter && this.#pauseRecovery.isActive,
     }

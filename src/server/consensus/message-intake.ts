@@ -36,9 +36,11 @@ export class MessageIntake {
     else this.#raw.step(message)
   }
 
-  /** Lets Raft apply entries only while there is room for their records. */
-  advance(isLeader: boolean): void {
-    this.#raw.delayApply(this.#backlog.isOverrun(isLeader))
+  /** Returns whether there is room for more records. Raft hands out entries only then. */
+  advance(isLeader: boolean): boolean {
+    const isOverrun = this.#backlog.isOverrun(isLeader)
+    this.#raw.delayApply(isOverrun)
+    return !isOverrun
   }
 
   /**

@@ -74,8 +74,8 @@ export interface ProposalSink extends WriteLoad {
   /** Whether there is a target, and it shows signs of life. */
   readonly isReachable: boolean
   readonly term: number
-  /** False while the state disk has too much left to write, or writes wait for memory. */
-  hasRoomFor(bytes: number): boolean
+  /** False while writes wait for the state disk, for memory, or for a check of the backup. */
+  acceptsWrite(bytes: number): boolean
 }
 
 export interface ProposerOptions extends AdmissionOptions {
@@ -268,7 +268,7 @@ export class Proposer {
     if (!this.#sink.isReachable) return true
     if (!isClientWrite) return false
     const mayRepeatEarlier = this.#appendedCount > 0 && this.#appendedTerm < this.#sink.term
-    return mayRepeatEarlier || !this.#sink.hasRoomFor(data.length)
+    return mayRepeatEarlier || !this.#sink.acceptsWrite(data.length)
   }
 
   #offer(proposal: Proposal): void {

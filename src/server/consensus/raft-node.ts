@@ -46,8 +46,8 @@ import type { WriteTimes } from './write-stages.ts'
 export interface RaftNodeEvents {
   /** Messages to send now, in this order. */
   onMessages(messages: readonly Message[]): void
-  /** Committed entries in index order, each exactly once. */
-  onCommitted(entries: readonly Entry[]): void
+  /** Applies some committed entries in index order, and returns how many. The rest come again. */
+  onCommitted(entries: readonly Entry[]): number
   onReadStates(states: readonly ReadState[]): void
   /** Forwarded proposals that the leader rejected. */
   onRefused(forwardIds: readonly number[]): void
@@ -84,6 +84,8 @@ export class RaftNode {
   readonly #commitDelay = new CommitDelay()
   readonly #commitTimer: CommitTimer
   #events: RaftNodeEvents | undefined
+  /** Entries that Raft has handed out, and that wait for room for their records. */
+  #unapplied: readonly Entry[] = []
   #scheduled = false
   #stopped = false
   #installing: Promise<void> | undefined
@@ -196,9 +198,10 @@ export class RaftNode {
   tick(lateMs = 0): void {
     this.#noteLateTick(lateMs)
     this.#raw.tick()
-    this.#intake.advance(this.isLeader)
+    const resumes = this.#paceApply()
     // Most ticks of a member without work change nothing.
-    if (this.#raw.hasReady() || this.proposalTarget !== this.#proposalTarget) this.schedule()
+    if (resumes || this.#raw.hasReady() || this.proposalTarget !== this.#proposalTarget)
+      this.schedule()
   }
 
   /** The number of ticks that came so late that this leader's heartbeats were late too. */
@@ -309,9 +312,9 @@ export class RaftNode {
     this.#onSoftState(this.#raw.leader, this.#raw.role)
     this.#noteProposalTarget()
     this.#events?.onBeforeReady()
-    this.#intake.advance(this.isLeader)
+    const resumes = this.#paceApply()
     this.#writer.updateDelay()
-    if (!this.#raw.hasReady()) return
+    if (!resumes && !this.#raw.hasReady()) return
     const limit = this.#events?.applyBytes?.(this.#raw.unappliedBytes, this.#ports.clock.nowMs())
     const ready = this.#raw.ready(this.#commitDelay.isLikely, limit)
     if (ready.softState !== undefined)
@@ -320,18 +323,33 @@ export class RaftNode {
     if (ready.append !== undefined) this.#write(ready.append)
     if (ready.fetches !== undefined) this.#fetch(ready.fetches)
     if (ready.snapshot !== undefined) this.#install(ready.snapshot)
-    if (ready.committedEntries.length > 0) this.#events?.onCommitted(ready.committedEntries)
-    const last = ready.committedEntries.at(-1)
-    if (last !== undefined) {
-      this.#raw.applied(last.index)
-      this.#writer.timings.onApplied(last.index)
-    }
+    const entries = resumes ? this.#unapplied : ready.committedEntries
+    const isCutShort = entries.length > 0 && !this.#apply(entries)
     if (ready.readStates.length > 0) this.#events?.onReadStates(ready.readStates)
     if (ready.refusedProposals.length > 0) this.#events?.onRefused(ready.refusedProposals)
     if (ready.snapshotsToSend.length > 0) this.#events?.onSnapshotsDue(ready.snapshotsToSend)
     this.#events?.onAdvanced()
     this.#commitTimer.update()
-    if (this.#raw.hasReady()) this.schedule()
+    if (resumes || isCutShort || this.#raw.hasReady()) this.schedule()
+  }
+
+  /** Returns whether the waiting entries may be applied now. Raft hands out none before them. */
+  #paceApply(): boolean {
+    const hasRoom = this.#intake.advance(this.isLeader)
+    if (this.#unapplied.length === 0) return false
+    this.#raw.delayApply(true)
+    return hasRoom
+  }
+
+  /** Returns whether all were applied. */
+  #apply(entries: readonly Entry[]): boolean {
+    const count = this.#events?.onCommitted(entries) ?? entries.length
+    const index = entries[count - 1]?.index
+    assert(index !== undefined, 'a batch applies at least one entry')
+    this.#unapplied = entries.slice(count)
+    this.#raw.applied(index)
+    this.#writer.timings.onApplied(index)
+    return count === entries.length
   }
 
   /** Raft hands out one write or snapshot at a time, and waits for the report that it is done. */

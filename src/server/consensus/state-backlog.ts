@@ -46,6 +46,7 @@ export class StateBacklog {
   /** For how long the disk has been writing a full backlog. Pauses of the process do not count. */
   #flushMs: number | undefined
   #isBehind = false
+  #isResting = false
 
   constructor(ports: StateBacklogPorts, options: StateBacklogOptions) {
     this.#ports = ports
@@ -80,7 +81,13 @@ export class StateBacklog {
    */
   isOverrun(isLeader: boolean): boolean {
     const acceptedBytes = isLeader ? this.#limit + this.#uncommittedBytesMax : 0
+    if (this.#isResting) return true
     return this.#ports.state.pendingBytes > this.#limit + acceptedBytes || this.#crowdsHeap
+  }
+
+  /** Stops applying until the next tick, so that garbage is freed and watchers drain. */
+  rest(): void {
+    this.#isResting = true
   }
 
   /**
@@ -104,6 +111,7 @@ export class StateBacklog {
 
   /** `afterMs` is the planned time since the previous tick. */
   tick(afterMs: number): void {
+    this.#isResting = false
     if (this.#flushMs !== undefined) this.#flushMs += afterMs
     // A queue that is paced by `#room` stays just short of full.
     else if (this.#room < this.#limit / 4) inBackground('the state flush', this.#timeFlush())

@@ -54,7 +54,7 @@ export const READERS: Record<string, Reader> = {
     return async ({ hash }) => {
       const hasIt = async () => (await standby.member(0).status()).revision === hash.revision
       await untilEventually('the standby has the last revision', hasIt, WAIT_MS)
-      expect(await standby.hashes()).toEqual([hash])
+      expect(await standby.hashes(WAIT_MS)).toEqual([hash])
     }
   },
 
@@ -128,6 +128,6 @@ async function expectRestored(site: Site, folder: string, hash: MemberHash): Pro
   const data = join(site.bed.temporaryDirectory(), 'data')
   await site.run('restore', folder, '--copy', '--bump-revision=0', `--data-dir=${data}`)
   const restored = await site.startCluster('restored', { size: 1, dataDirectoryOf: () => data })
-  expect(await restored.hashes()).toEqual([hash])
+  expect(await restored.hashes(WAIT_MS)).toEqual([hash])
   await restored.killAll()
 }

@@ -53,10 +53,10 @@ async function run(one: Case, pace: Pace, context: TestContext): Promise<void> {
 
   const counts = await Promise.all([...live, ...watchAll(site, one, revision + 1, false)])
   expect(counts).toEqual(counts.map(() => deleted))
-  const [hash] = await site.source.hashes()
+  const [hash] = await site.source.hashes(WAIT_MS)
   expect(hash!.revision).toBe(revision + 2)
   for (const check of checks) await check({ hash: hash!, deleted, left: keys - deleted + 1 })
-  await site.source.expectEqualHashes()
+  await site.source.expectEqualHashes(WAIT_MS)
   expect(site.killed).toEqual([])
   expect(
     Number((await member.ok('Lease.LeaseTimeToLive', { ID: bystander.id }))['TTL']),

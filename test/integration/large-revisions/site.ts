@@ -18,7 +18,7 @@ import { TestBed } from '../../support/processes/test-bed.ts'
 import { need, serverCommand, type Need } from '../../support/programs/programs.ts'
 
 /** The longest wait of a case. In 512 MiB, its revision has two million changes. */
-export const WAIT_MS = 600_000
+export const WAIT_MS = 900_000
 
 /** The usual temporary folder is in memory, where files would count against a cgroup's limit. */
 const ON_DISK = '/var/tmp'

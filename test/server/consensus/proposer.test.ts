@@ -25,7 +25,7 @@ const MAX_BYTES = 1000
 class Sink implements ProposalSink {
   isFull = false
   isRecovering = (): boolean => false
-  hasRoomFor = (): boolean => !this.isFull
+  acceptsWrite = (): boolean => !this.isFull
   isReachable = true
   term = 1
   target = 'the first'
@@ -633,10 +633,10 @@ describe('the writes of one connection', () => {
     write('v'.repeat(900))
     write()
     connect(proposer)()
-    Object.assign(sink, { isReachable: true, hasRoomFor: (size: number) => size < 900 })
+    Object.assign(sink, { isReachable: true, acceptsWrite: (size: number) => size < 900 })
     proposer.retryHeld()
     expect(idsOf(sink)).toEqual([502])
-    sink.hasRoomFor = () => true
+    sink.acceptsWrite = () => true
     proposer.retryHeld()
     expect(idsOf(sink)).toEqual([502, 500, 501])
   })

@@ -23,6 +23,20 @@ describe('group commit', () => {
     expect(harness.committedTexts).toEqual(['a', 'b'])
   })
 
+  test('the rest of a batch waits for room, and no later entry overtakes it', async () => {
+    const harness = await NodeHarness.leading()
+    harness.appliesAtMost = 2
+    harness.propose('a', 'b', 'c')
+    await harness.settle()
+    harness.propose('d')
+    await harness.settle()
+    expect(harness.committedTexts).toEqual(['a', 'b'])
+    harness.isOverrun = false
+    harness.node.tick()
+    await harness.settle()
+    expect(harness.committedTexts).toEqual(['a', 'b', 'c', 'd'])
+  })
+
   test('at most one write is in flight, and later entries form the next block', async () => {
     const harness = await NodeHarness.leading()
     harness.propose('a')

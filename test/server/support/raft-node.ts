@@ -33,6 +33,9 @@ export class NodeHarness implements RaftNodeEvents {
   beforeReady: (() => void) | undefined
   whenLed: (() => void) | undefined
   leaderChanges = 0
+  /** The state has no room after it has applied only a part of a batch. */
+  appliesAtMost = Infinity
+  isOverrun = false
   /** The number of client calls so far. */
   callCount = 0
   readonly #writes: (() => void)[]
@@ -81,7 +84,7 @@ export class NodeHarness implements RaftNodeEvents {
     this.node = new RaftNode(this.raw, log, {
       clock: this.clock,
       logger: this.logger,
-      backlog: { hasRoomFor: () => true, isOverrun: () => false },
+      backlog: { hasRoomFor: () => true, isOverrun: () => this.isOverrun },
       logBacklog: { isFull: false },
       onSynced,
       callCount: () => this.callCount,
@@ -139,9 +142,12 @@ export class NodeHarness implements RaftNodeEvents {
     })
   }
 
-  onCommitted(entries: readonly Entry[]): void {
+  onCommitted(offered: readonly Entry[]): number {
+    const entries = offered.slice(0, this.appliesAtMost)
+    this.isOverrun ||= entries.length < offered.length
     this.committed.push(...entries)
     this.events.push(`committed ${entries.map(({ index }) => index).join(' ')}`)
+    return entries.length
   }
 
   onReadStates(states: readonly ReadState[]): void {

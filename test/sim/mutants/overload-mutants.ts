@@ -49,8 +49,8 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     name: 'applies-without-bound',
     bug: 'a follower applies entries however much its state disk has left to write',
     file: 'server/consensus/message-intake.ts',
-    was: 'this.#raw.delayApply(this.#backlog.isOverrun(isLeader))',
-    is: '',
+    was: 'const isOverrun = this.#backlog.isOverrun(isLeader)',
+    is: 'const isOverrun = false',
     profile: 'tight-limits',
   },
   {

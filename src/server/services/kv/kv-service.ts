@@ -36,6 +36,7 @@ import {
   checkRangeRequest,
   checkTxnRequest,
 } from './request-check.ts'
+import type { WriteLimits } from './response-reservation.ts'
 import { ResponseGuard } from './response-guard.ts'
 import type { CheckedWrite } from './key-writes.ts'
 import type { QuotaGuard } from '../usage/quota-guard.ts'
@@ -53,7 +54,7 @@ export interface KvServiceOptions {
   readonly maxRequestBytes: number
   /** Compares over at least this many keys are precomputed before the proposal. */
   readonly manyKeys: number
-  readonly longestResponseBytes: number
+  readonly limits: WriteLimits
 }
 
 export interface KvParts extends KvReadParts {
@@ -78,7 +79,7 @@ export class KvService {
     this.#options = options
     this.#reads = new KvReads(parts, options.maxRequestBytes)
     this.#deletions = new DeletionGuard(parts)
-    this.#responses = new ResponseGuard(parts, this.#reads, options.longestResponseBytes)
+    this.#responses = new ResponseGuard(parts, this.#reads, options.limits)
   }
 
   methods(): ServiceMethod[] {
@@ -121,9 +122,10 @@ export class KvService {
     const { spaceGuard } = this.#parts
     const error = checkPutRequest(request)
     if (error !== undefined) throw etcdError(error)
-    if (!spaceGuard.hasRoom(request))
-      return this.#refuseForSpace({ case: 'put', value: request }, caller)
-    return this.#write<PutResponseInput>({ case: 'put', value: request }, caller)
+    const write = { case: 'put', value: request } as const
+    if (!spaceGuard.hasRoom(request)) return this.#refuseForSpace(write, caller)
+    if (!request.ignoreValue) return this.#write<PutResponseInput>(write, caller)
+    return this.#responses.admit(write, caller, () => this.#write<PutResponseInput>(write, caller))
   }
 
   deleteRange(request: DeleteRangeRequest, caller: Caller): Soon<DeleteRangeResponseInput> {

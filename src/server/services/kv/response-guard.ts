@@ -19,8 +19,9 @@ import { runToEnd, SLICE_KEYS, type KvReads } from '../../reads/kv-reads.ts'
 import { allHold } from '../../reads/read-txn.ts'
 import type { SlicedReads, Yield } from '../../reads/sliced-reads.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
+import { CopyQueue } from './copy-queue.ts'
 import type { CheckedWrite } from './key-writes.ts'
-import { ResponseReservation } from './response-reservation.ts'
+import { ResponseReservation, type WriteLimits } from './response-reservation.ts'
 
 /** A write that returns at most this many records is not measured. */
 const FEW_RECORDS = 2
@@ -39,14 +40,16 @@ export interface ResponseGuardPorts {
 export class ResponseGuard {
   readonly #ports: ResponseGuardPorts
   readonly #kvReads: KvReads
-  readonly #longestBytes: number
+  readonly #copies: CopyQueue
+  readonly #limits: WriteLimits
   /** The reservations of the admitted writes, by their requests. */
   readonly #reservations = new Map<object, ResponseReservation>()
 
-  constructor(ports: ResponseGuardPorts, kvReads: KvReads, longestBytes: number) {
+  constructor(ports: ResponseGuardPorts, kvReads: KvReads, limits: WriteLimits) {
     this.#ports = ports
     this.#kvReads = kvReads
-    this.#longestBytes = longestBytes
+    this.#copies = new CopyQueue(ports)
+    this.#limits = limits
   }
 
   /** Runs `write` if its response fits, and otherwise rejects with a StatusError. */
@@ -55,16 +58,21 @@ export class ResponseGuard {
     caller: Caller,
     write: () => Soon<Response>,
   ): Soon<Response> {
-    if (this.#recordsOf(operationOf(request)) <= FEW_RECORDS) return write()
+    const operation = operationOf(request)
+    const records = this.#recordsOf(operation)
+    if (records === 0) return write()
     // The applier rejects such a caller, who must not learn the size of the keys.
-    if (this.#ports.access.problemWith(request, caller.identity) !== undefined) return write()
-    return this.#measureFirst(request, caller, write)
+    const isDenied = (): boolean =>
+      this.#ports.access.problemWith(request, caller.identity) !== undefined
+    return this.#copies.run(operation, () =>
+      records <= FEW_RECORDS || isDenied() ? write() : this.#measureFirst(request, caller, write),
+    )
   }
 
   /** Returns the reservation of a write that has been applied. The caller releases it. */
   reservationOf(request: object, caller: Caller): ResponseReservation {
     const reservation =
-      this.#reservations.get(request) ?? new ResponseReservation(caller, this.#longestBytes)
+      this.#reservations.get(request) ?? new ResponseReservation(caller, this.#limits)
     reservation.isApplied = true
     return reservation
   }
@@ -75,7 +83,7 @@ export class ResponseGuard {
     write: () => Soon<Response>,
   ): Promise<Response> {
     const { store, reads } = this.#ports
-    const reservation = new ResponseReservation(caller, this.#longestBytes)
+    const reservation = new ResponseReservation(caller, this.#limits)
     this.#reservations.set(request.value, reservation)
     try {
       if (!reads.isOpen) await reads.admission()
@@ -119,6 +127,7 @@ class Measurement {
   readonly #reservation: ResponseReservation
   readonly #yield: Yield
   #bytes = 0
+  #copiedBytes = 0
 
   constructor(store: Store, reservation: ResponseReservation, yieldTurn: Yield) {
     this.#store = store
@@ -130,7 +139,10 @@ class Measurement {
   /** Resolves with the size of all operations so far. */
   async run(operation: Operation): Promise<number> {
     const read = readOf(operation)
+    const before = this.#bytes
     if (read !== undefined) await this.#measure(read)
+    if (operation?.case === 'requestPut' && operation.value.ignoreValue)
+      this.#reservation.checkCopies((this.#copiedBytes += this.#bytes - before))
     if (operation?.case !== 'requestTxn') return this.#bytes
     const { compare, success, failure } = operation.value
     const holds = await allHold(this.#store, compare, this.#revision, (execution) =>

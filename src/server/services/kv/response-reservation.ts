@@ -1,6 +1,7 @@
 /** The memory for the response to one write, from before the write until the response is built. */
 
 import { sizeText } from '../../../base/amounts.ts'
+import type { MemoryBudget } from '../../../memory/budget.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import { checkNotCancelled, type Caller } from '../../caller.ts'
 
@@ -9,22 +10,33 @@ const SMALL_BYTES = 2 * 1024 * 1024
 /** A response waits this long for others to drain, and for a garbage collection. */
 const WAIT_MS = 3000
 
+export type WriteLimits = Pick<MemoryBudget, 'longestResponseBytes' | 'copiedBytes'>
+
 export class ResponseReservation {
   /** Whether the write has taken effect. */
   isApplied = false
   readonly #caller: Caller
-  readonly #longestBytes: number
+  readonly #limits: WriteLimits
   #charged = { expected: 0, work: 0 }
 
-  constructor(caller: Caller, longestBytes: number) {
+  constructor(caller: Caller, limits: WriteLimits) {
     this.#caller = caller
-    this.#longestBytes = longestBytes
+    this.#limits = limits
   }
 
   /** Throws a StatusError if a response of this size can never fit. */
   check(bytes: number): void {
-    if (bytes <= this.#longestBytes) return
-    throw this.#refusal(`exceed the limit of ${sizeText(this.#longestBytes)}`, 'write in parts')
+    this.#checkLimit(bytes, this.#limits.longestResponseBytes)
+  }
+
+  /** Throws a StatusError if the write copies too much of the stored values. */
+  checkCopies(bytes: number): void {
+    this.#checkLimit(bytes, this.#limits.copiedBytes)
+  }
+
+  #checkLimit(bytes: number, limitBytes: number): void {
+    if (bytes <= limitBytes) return
+    throw this.#refusal(`exceed the limit of ${sizeText(limitBytes)}`, 'write in parts')
   }
 
   /**

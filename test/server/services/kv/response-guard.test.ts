@@ -11,6 +11,7 @@ import { memoryBudgetOf } from '../../../../src/memory/budget.ts'
 import type { ConnectionAccount } from '../../../../src/memory/connection-account.ts'
 import { valueOf } from '../../../../src/mvcc/kv.ts'
 import type { MessageParts } from '../../../../src/rpc/message-parts.ts'
+import type { RaftNode } from '../../../../src/server/consensus/raft-node.ts'
 import { FakeProcess } from '../../../memory/doubles.ts'
 import type { Message } from '../../../support/clients/grpc-client.ts'
 import { CONTEXT } from '../../../support/members/call-context.ts'
@@ -49,9 +50,14 @@ const WRITES: Record<string, Operation[]> = {
   ],
 }
 
-async function start({ longestBytes = 100 * MIB, freeBytes = 100 * MIB, size = 1 }) {
+async function start({
+  longestBytes = 100 * MIB,
+  copiedBytes = 100 * MIB,
+  freeBytes = 100 * MIB,
+  size = 1,
+}) {
   const process = new FakeProcess(100 * MIB, { limitBytes: MIB })
-  const memory = { ...memoryBudgetOf(2 ** 33), longestResponseBytes: longestBytes }
+  const memory = { ...memoryBudgetOf(2 ** 33), longestResponseBytes: longestBytes, copiedBytes }
   const cluster = await TestCluster.start({ size, options: { memory, governor: process.governor } })
   const member = await cluster.leader()
   for (const key of KEYS) await cluster.run(put(member, key, VALUE))
@@ -83,6 +89,32 @@ describe.each(Object.entries(WRITES))('%s', (_, operations) => {
     await cluster.run(txn(operations))
     expect([store.currentRevision, charged()]).toEqual([revision + 1, [0, 0]])
   })
+})
+
+test('a write may copy less than it may return', async () => {
+  const { cluster, txn } = await start({ copiedBytes: 5 * MIB })
+  const copies = WRITES['puts that keep their values']!
+  expect(await cluster.refusal(txn(copies))).toMatch(/nothing was written.* the limit of 5.2 MB/)
+  for (const operations of [copies.slice(3), WRITES['puts with prev_kv']!])
+    expect(await cluster.run(txn(operations))).toMatchObject({ succeeded: true })
+})
+
+test.for([
+  ['one at a time if they are large', VALUE, 1],
+  ['together if they are small', 'x', KEYS.length],
+] as const)('puts that keep their values are proposed %s', async ([, value, most]) => {
+  const { cluster, member, call } = await start({ size: 3 })
+  for (const key of KEYS) await cluster.run(put(member, key, value))
+  const raftNode = member.server.view.raftNode as RaftNode
+  const [propose, inFlight] = [raftNode.propose.bind(raftNode), [] as number[]]
+  const first = member.server.view.applier.appliedIndex
+  vi.spyOn(raftNode, 'propose').mockImplementation((...args) => {
+    inFlight.push(inFlight.length + 1 - (member.server.view.applier.appliedIndex - first))
+    return propose(...args)
+  })
+  const copy = (key: string) => call('KV.Put', putRequest({ key: k(key), ignoreValue: true }))
+  await cluster.run(Promise.all(KEYS.map(copy)))
+  expect(Math.max(...inFlight)).toBe(most)
 })
 
 test('only the branch that a transaction takes counts', async () => {
