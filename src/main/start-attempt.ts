@@ -184,7 +184,8 @@ export class StartAttempt {
     const peers = await this.#surroundings.openTransport(local)
     if (!peers.ok) return { ...peers, code: 'EADDRINUSE' }
     this.#closers.push(() => peers.transport.stop())
-    const difference = await search.compareRestores(checkpoint)
+    const difference =
+      (await search.compareRestores(checkpoint)) ?? (await search.compareHistories(booted.member))
     if (difference !== undefined) return { ok: false, code: 'ERR_CLUSTER', message: difference }
     if (this.#isOver) return this.#interrupted
     const server = new MemberServer(storage, booted.member, {

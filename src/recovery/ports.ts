@@ -19,16 +19,16 @@ export interface MemberCalls extends MemberPolls, TailCalls, ChangeCalls {
    * could.
    */
   useRepository(use: Partial<PlaceUse>): Promise<boolean>
-  /** Records the loss of that repository, and fences a cluster that was absent as a whole. */
-  onReplaced(repositoryId: string, successor: Successor): Promise<boolean>
+  /**
+   * Records that another cluster has that repository. If `mayFence` is set, it first fences a
+   * cluster that was absent as a whole.
+   */
+  onReplaced(repositoryId: string, mayFence: boolean): Promise<boolean>
   liftFence(): Promise<boolean>
   /** Asks the other members that have started. */
   peers(): Promise<OtherMember[]>
   log(level: 'info' | 'warn', text: string): void
 }
-
-/** The cluster that has taken over the repository. An idle one has saved no client's write. */
-export type Successor = 'active' | 'idle restore' | 'idle copy'
 
 export type MemberPort = Remote<MemberCalls>
 

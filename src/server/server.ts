@@ -122,6 +122,10 @@ export class MemberServer {
     return this.#isDraining
   }
 
+  get isStopped(): boolean {
+    return this.#isStopped
+  }
+
   get isKeyMemoryFull(): boolean {
     return this.#parts.keyMemory.isFull
   }
@@ -205,6 +209,11 @@ export class MemberServer {
    */
   noteRoleWith(note: () => Promise<void>): void {
     this.#parts.services.noteRole = note
+  }
+
+  /** Makes clients' writes wait for as long as `isHeld` returns true. */
+  holdWritesWhile(isHeld: () => boolean): void {
+    this.#parts.consensus.holdsWrites = isHeld
   }
 
   /** Adds the state of this member's backup to its reports. */

@@ -27,8 +27,11 @@ export interface SupervisedJob {
    * end, however short its turn was.
    */
   readonly onStopping?: () => void
-  /** While this is true, a member that starts serves no clients. See `awaitJobs`. */
-  readonly holdsStart?: () => boolean
+  /**
+   * While this is true, a member that starts serves no clients. The outside world may hang, so it
+   * must turn false once the member has waited long enough.
+   */
+  readonly holdsStart?: (waitedMs: number) => boolean
   /** Asked after that wait. Returns a sentence if the member must not start. */
   readonly startRefusal?: () => string | undefined
   /** Called when the start no longer waits, just before the member serves clients. */
@@ -42,13 +45,17 @@ export const JOB_STOP_MS = 5000
 /** The pause after a failed run starts here, and doubles up to the limit. */
 const FIRST_PAUSE_MS = 500
 const LONGEST_PAUSE_MS = 30_000
-const LONGEST_HOLD_MS = 5000
 const HOLD_CHECK_MS = 10
 
-/** Resolves when no job holds the start. The outside world may hang, so the wait has a limit. */
-export async function awaitJobs(jobs: readonly SupervisedJob[], clock: Clock): Promise<void> {
-  const endMs = clock.nowMs() + LONGEST_HOLD_MS
-  while (jobs.some((job) => job.holdsStart?.()) && clock.nowMs() < endMs) await delay(HOLD_CHECK_MS)
+/** Resolves when no job holds the start, or the member has stopped. */
+export async function awaitJobs(
+  jobs: readonly SupervisedJob[],
+  member: { readonly isStopped: boolean },
+  clock: Clock,
+): Promise<void> {
+  const startMs = clock.nowMs()
+  const isHeld = (): boolean => jobs.some((job) => job.holdsStart?.(clock.nowMs() - startMs))
+  while (isHeld() && !member.isStopped) await delay(HOLD_CHECK_MS)
   for (const job of jobs) job.onServing?.()
 }
 

@@ -24,6 +24,15 @@ export const BUMP = 1_000_000_000
  * a bump that grows with the clock stays ahead of it.
  */
 const REVISIONS_PER_MS = 100
+const CLOCK_START_MS = Date.UTC(2027, 0, 1)
+
+/**
+ * Returns a revision that rises faster than any cluster writes. A single file has no record of its
+ * restores, so each of them starts here.
+ */
+export function revisionByClock(nowMs: number): number {
+  return REVISIONS_PER_MS * (nowMs - CLOCK_START_MS)
+}
 
 /** `revision` is the restored one, and `identityWith` gives the new cluster for a bump. */
 export function chooseBump(

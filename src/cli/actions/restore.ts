@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { BUMP } from '../../backup/restore/restore-bump.ts'
+import { BUMP, revisionByClock } from '../../backup/restore/restore-bump.ts'
 import { openBackupStore } from '../../backup/stores/store-opening.ts'
 import { counted } from '../../base/amounts.ts'
 import type { Logger } from '../../base/ports.ts'
@@ -105,12 +105,15 @@ async function restoreFile(
   // A first member must not get the ids that it had as the founder of the former cluster.
   const identity = destination.identityOf(destination.isFirstMember ? randomUUID() : '')
   const refusesFence = !flags.allowSplitBrain && !flags.copy
-  const options = { ...destination, file, identity, skipHashCheck, bumpRevision, refusesFence }
+  // Members that are restored separately must agree, and their clocks would not.
+  const isByClock = flags.bumpRevision === undefined && destination.others.length === 0
+  const raised = { bumpRevision, leastRevision: isByClock ? revisionByClock(Date.now()) : 0 }
+  const options = { ...destination, ...raised, file, identity, skipHashCheck, refusesFence }
   const restored = await new Progress().during((progress) =>
     restoreSnapshot({ ...options, onRead: readingProgress(progress, 'restoring') }, LOGGER),
   )
   if (!restored.ok) return fail(restored.message, 1)
-  const lines = reportOf(restored, restored.revision - bumpRevision, destination)
+  const lines = reportOf(restored, destination)
   report.write(`${lines.join('\n')}\n`)
   const savedMs = savedMsOf(basename(location))
   const time = instantText(savedMs ?? (await stat(file)).mtimeMs, Date.now())
@@ -157,7 +160,7 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
     restoreFolder(store, { ...options, onRead: readingProgress(progress, 'restoring') }, LOGGER),
   )
   if (!restored.ok) return fail(restored.message, 1)
-  const lines = reportOf(restored, restored.sourceRevision, destination)
+  const lines = reportOf(restored, destination)
   if (destination.others.length > 0) {
     lines.push(
       `the cluster ID is ${restored.clusterId}; every member's restore must print the same`,
@@ -255,11 +258,8 @@ function wordsOf(flags: readonly (readonly [string, string | number | undefined]
 }
 
 /** Names the backup's revision, and the new one if the restore has raised it. */
-function reportOf(
-  restored: Extract<Restored, { ok: true }>,
-  sourceRevision: number,
-  destination: Destination,
-): string[] {
+function reportOf(restored: Extract<Restored, { ok: true }>, destination: Destination): string[] {
+  const { sourceRevision } = restored
   const summary = summaryOf({ ...restored, revision: sourceRevision }, destination)
   if (restored.revision === sourceRevision) return [summary]
   const [raise, compact] = destination.isDryRun

@@ -129,7 +129,10 @@ export const RESTORE: CommandSpec = {
       conflicts: ['rev', 'at', 'history', 'clusterId', 'copy'],
     },
     ...MEMBER_FLAGS,
-    { ...BUMP, help: `${BUMP.help}, and compact, so that clients reload (default: 1000000000)` },
+    {
+      ...BUMP,
+      help: `${BUMP.help}, and compact, so that clients reload (default: at least 1000000000)`,
+    },
     ...FILE_FLAGS,
   ],
   isOffline: true,

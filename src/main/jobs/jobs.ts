@@ -34,7 +34,7 @@ export async function startJobs(
   const logger = log.logger('server')
   server.jobs.push(...jobs.map((job) => new Supervisor(job, server.view.clock, logger)))
   registerJobMetrics(server)
-  await awaitJobs(jobs, server.view.clock)
+  await awaitJobs(jobs, server, server.view.clock)
   return jobs.map((job) => job.startRefusal?.()).find(Boolean)
 }
 

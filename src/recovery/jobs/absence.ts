@@ -10,6 +10,8 @@ import type { RepositoryState } from '../repository/repository-keeper.ts'
 const ABSENT_MS = 10_000
 /** A member that cannot read its repository counts as present once it has served for this long. */
 const RECENT_MS = 60_000
+/** A member that returns waits this long for a repository that does not respond. */
+export const CHECK_WAIT_MS = 5000
 
 /** Takes Unix times, because the monotonic clock may stop while a machine is suspended. */
 export class Absence {
@@ -25,6 +27,11 @@ export class Absence {
     }
     if (hasLeader) this.#presentMs = nowMs
     return nowMs < this.#countsUntilMs
+  }
+
+  /** Whether the member has just returned, and may still find that it was replaced. */
+  awaitsCheck(nowMs: number): boolean {
+    return nowMs < Math.min(this.#countsUntilMs, this.#returnedMs + CHECK_WAIT_MS)
   }
 
   /** An absence counts for as long as the repository is contested, and ends if it was not lost. */

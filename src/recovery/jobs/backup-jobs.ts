@@ -24,7 +24,7 @@ import { NO_MEMBER } from '../../raft/types.ts'
 import type { MemberServer } from '../../server/server.ts'
 import { JOB_STOP_MS, type SetProblem, type SupervisedJob } from '../../server/supervisor.ts'
 import { delay } from '../../server/turn.ts'
-import { Absence } from './absence.ts'
+import { Absence, CHECK_WAIT_MS } from './absence.ts'
 import type { LeaderStatus } from './leader-backup.ts'
 import type { MemberBackup } from './member-backup.ts'
 import { memberCalls, type IdentitySettings } from './member-calls.ts'
@@ -63,6 +63,8 @@ const SILENT_MS = 15_000
 const KILL_AFTER_MS = JOB_STOP_MS - 200
 /** A repository that hangs holds up each half of a promotion for this long. */
 const ROLE_NOTE_MS = 2000
+/** Outlasts the watch of a restored cluster. A follower needs it if its leader has no backup. */
+const TAKEOVER_WAIT_MS = 60_000
 const CHECKING = { kind: 'checking' } as const
 
 export function backupJobs(parts: MemberJobParts): SupervisedJob[] {
@@ -83,7 +85,7 @@ class BackupJobs {
     name: 'backup-check',
     isDue: () => this.#isCheckDue(),
     run: (signal, setProblem) => this.#checkRepository(signal, setProblem),
-    holdsStart: () => this.#state === undefined,
+    holdsStart: (waitedMs) => this.#holdsStart(waitedMs),
     startRefusal: () =>
       this.#state?.kind === 'failing' && this.#state.refusesStart ? this.#state.reason : undefined,
     onServing: () => (this.#isStarting = false),
@@ -125,6 +127,7 @@ class BackupJobs {
     server.view.onCommit((commit) => this.#tails.onCommit(commit))
     server.reportBackupWith(() => this.#report())
     server.noteRoleWith(() => this.#noteRole())
+    server.holdWritesWhile(() => this.#awaitsCheck())
     this.#registerMetrics()
   }
 
@@ -152,10 +155,29 @@ class BackupJobs {
     return this.#absence.observe(view.wallMs(), hasLeader) || this.#isStarting
   }
 
+  /** A restored cluster serves only once it is known that the old one has stopped writing. */
+  #holdsStart(waitedMs: number): boolean {
+    if (this.#state === undefined) return waitedMs < CHECK_WAIT_MS
+    const isTakingOver = this.#state.kind === 'pending' && this.#state.isTakeover
+    return isTakingOver && !this.#isDecided() && waitedMs < TAKEOVER_WAIT_MS
+  }
+
+  /** A member that was frozen must not just acknowledge the writes that wait in its sockets. */
+  #awaitsCheck(): boolean {
+    if (!this.#wasAbsent() || this.#isDecided()) return false
+    const isUnreadable = this.#state?.kind === 'failing' && !this.#state.isContested
+    return !isUnreadable && this.#absence.awaitsCheck(this.#parts.server.view.wallMs())
+  }
+
+  /** The leader has recorded the loss of the repository, after the fence if it has raised one. */
+  #isDecided(): boolean {
+    return this.#parts.server.view.applier.repositories.isContested
+  }
+
   #isCheckDue(): boolean {
-    // The supervisor calls this on every tick.
-    this.#wasAbsent()
-    if (this.#nextCheck === undefined) return true
+    // The supervisor calls this on every tick, and so keeps track of absences.
+    const hasReturned = this.#awaitsCheck() && this.#parts.server.view.raftNode.leader !== NO_MEMBER
+    if (hasReturned || this.#nextCheck === undefined) return true
     const { version, atMs } = this.#nextCheck
     return this.#nowMs() >= atMs || version !== this.#version()
   }

@@ -17,7 +17,7 @@ import { founding } from '../../server/bootstrap/origin.ts'
 import type { AppliedState } from '../../server/member-view.ts'
 import type { MemberServer } from '../../server/server.ts'
 import { signatureOf } from '../repository/signature.ts'
-import type { MemberCalls, OwnFacts, OtherMember, RestartSettings, Successor } from '../ports.ts'
+import type { MemberCalls, OwnFacts, OtherMember, RestartSettings } from '../ports.ts'
 import { restoreFlagsOf } from '../restore/restore-flags.ts'
 
 export interface IdentitySettings {
@@ -55,7 +55,7 @@ export function memberCalls(parts: MemberCallParts): MemberCalls {
       (await server.view.readIndex.wait()) === 'ready' ? factsOf(parts) : undefined,
     timeOf: (revision) => server.view.applier.stamps.timeOf(revision),
     useRepository: (use) => useRepository(parts, use),
-    onReplaced: (repositoryId, successor) => onReplaced(parts, repositoryId, successor),
+    onReplaced: (repositoryId, mayFence) => onReplaced(parts, repositoryId, mayFence),
     liftFence: () => setFence(parts, false),
     peers: () => peersOf(server),
     log: (level, text) => logger[level](text),
@@ -123,7 +123,7 @@ function useRepository(
 async function onReplaced(
   parts: MemberCallParts,
   placeId: string,
-  successor: Successor,
+  mayFence: boolean,
 ): Promise<boolean> {
   const { server, isWriter, isStarting, wasAbsent } = parts
   if (server.view.applier.repositories.isContested) return true
@@ -131,11 +131,7 @@ async function onReplaced(
   const hasPeerServed = (await peersOf(server)).some(
     ({ backup }) => backup !== undefined && !backup.isStarting && !backup.wasAbsent,
   )
-  if (successor !== 'idle copy' && wasAbsent() && !hasPeerServed) {
-    // The restore may be a rehearsal, so a running cluster decides at that one's first write.
-    if (successor === 'idle restore' && !isStarting()) return true
-    if (!(await setFence(parts, true))) return false
-  }
+  if (mayFence && wasAbsent() && !hasPeerServed && !(await setFence(parts, true))) return false
   return useRepository(parts, { placeId, isContested: true })
 }
 
@@ -144,7 +140,8 @@ async function setFence({ server, logger }: MemberCallParts, isFenced: boolean):
   const action = isFenced ? AlarmAction.ACTIVATE : AlarmAction.DEACTIVATE
   const value = { action, memberId: SUPERSEDED_FENCE, alarm: AlarmType.CORRUPT }
   const isDone = await server.propose({ case: 'alarm', value })
-  if (isDone && isFenced) logger.error('not serving: this cluster was replaced while it was down')
+  if (isDone && isFenced)
+    logger.error('not serving: another version of this cluster has its backup')
   else if (isDone) logger.warn('serving again: this cluster owns its backup')
   return isDone
 }

@@ -10,10 +10,9 @@ import { stampsOf } from '../../backup/chain/log-format.ts'
 import { withLog } from '../../backup/chain/log-opening.ts'
 import { isBeyond } from '../../backup/chain/position.ts'
 import { latestNote } from '../../backup/ownership/member-notes.ts'
-import { ownersOf } from '../../backup/ownership/repository-record.ts'
 import { decodeUsersVersion } from '../../backup/chain/users-version.ts'
 import type { KnownRepository } from '../../server/apply/known-repositories.ts'
-import type { OwnFacts, Successor } from '../ports.ts'
+import type { OwnFacts } from '../ports.ts'
 import { knownRepository, type OwnerParts } from './owner-number.ts'
 import { isOwnNumber } from './repository-standing.ts'
 import type { Survey } from './repository-survey.ts'
@@ -43,34 +42,6 @@ export async function changesOfCopy(
   if (head === undefined) return 'none'
   if (!continuesFrom(head, known)) return 'writes'
   return changesAfter(known.savedRevision, head.last, parts, facts).catch(() => 'writes' as const)
-}
-
-/** Describes the cluster that has taken over. `changes` is the result of `changesOfCopy`. */
-export async function successorOf(
-  parts: OwnerParts,
-  { owner, catalog }: Survey,
-  facts: OwnFacts,
-  changes: CopyChanges | undefined,
-): Promise<Successor> {
-  if (owner?.owner === facts.clusterId) return changes === 'expiries' ? 'idle copy' : 'active'
-  // A restored cluster may have been lost and restored in its turn.
-  for (const clusterId of ownersOf(owner)) {
-    if (clusterId === facts.clusterId) break
-    const head = headOf(catalog, clusterId)
-    if (head !== undefined && (await hasWritesSinceRestore(head, parts, facts))) return 'active'
-  }
-  return 'idle restore'
-}
-
-async function hasWritesSinceRestore(
-  { root, last }: Lineage,
-  parts: OwnerParts,
-  facts: OwnFacts,
-): Promise<boolean> {
-  if (root.reason !== 'restored' || root.parent === undefined) return true
-  const revision = root.parent.revision + root.parent.bump
-  const changes = changesAfter(revision, last, parts, { ...facts, revision })
-  return (await changes.catch(() => 'writes')) === 'writes'
 }
 
 /**

@@ -133,18 +133,23 @@ export class OwnerNumber {
   async #outlast(
     rivals: readonly string[],
     survey: Survey,
-    { clusterId }: OwnFacts,
+    facts: OwnFacts,
     beganMs: number,
   ): Promise<boolean> {
     const { store, clock, member, newToken = randomToken } = this.#parts
     const { catalog, owner } = survey
+    const { clusterId } = facts
     if (rivals.length === 0) return true
     if (this.#watch?.clusterIds.join() !== rivals.join()) this.#watch = undefined
     const isFirst = this.#watch === undefined
     const watch = (this.#watch ??= new WriterWatch(store, rivals, beganMs, clusterId))
     const result = watch.onListing(catalog.names, beganMs, clock.nowMs())
     if (result === 'live') {
-      await this.#record({ placeId: owner?.id ?? NO_REPOSITORY_ID, isContested: true })
+      const placeId = owner?.id ?? NO_REPOSITORY_ID
+      // A restored cluster must not serve beside its original.
+      const mayFence = facts.isWriter && isTakeover(rivals, facts)
+      if (!mayFence || (await member.onReplaced(placeId, true)))
+        await this.#record({ placeId, isContested: true })
       // The next check reads this record, and reports the repository as contested.
       throw new Unsettled()
     }
@@ -153,7 +158,7 @@ export class OwnerNumber {
       this.#nextBeaconMs = beganMs + BEACON_MS
     }
     if (result === 'watching' && isFirst) {
-      if (!rivals.includes(clusterId))
+      if (isTakeover(rivals, facts))
         await placeBid(store, { clusterId, endMs: endMsOf(catalog), kind: 'waiting' })
       const text = `watching ${store.location} for ${watch.seconds} s, to see that no other cluster writes there`
       await member.log('info', text)
@@ -197,6 +202,11 @@ export class OwnerNumber {
   async #record(use: Partial<PlaceUse>): Promise<void> {
     if (!(await this.#parts.member.useRepository(use))) throw new Unsettled()
   }
+}
+
+/** Whether the repository is another cluster's, as after a manual restore. */
+export function isTakeover(rivals: readonly string[], { clusterId }: OwnFacts): boolean {
+  return rivals.length > 0 && !rivals.includes(clusterId)
 }
 
 export function knownRepository(

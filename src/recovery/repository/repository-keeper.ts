@@ -13,11 +13,17 @@ import { SerialQueue } from '../../base/serial-queue.ts'
 import { versionOf, type OtherMember, type OwnFacts } from '../ports.ts'
 import { encodeOffer, offerOf } from '../restore/offer.ts'
 import { targetOf } from '../restore/restore-texts.ts'
-import { changesOfCopy, successorOf, type CopyChanges } from './copy-changes.ts'
+import { changesOfCopy, type CopyChanges } from './copy-changes.ts'
 import { FormerRepositories, type FormerParts } from './former-repositories.ts'
 import { formerNote, leaveNote, pruneNotes } from './note-keeping.ts'
 import { rememberedRepositoryId } from './old-memory.ts'
-import { knownRepository, OwnerNumber, Unsettled, type OwnerParts } from './owner-number.ts'
+import {
+  isTakeover,
+  knownRepository,
+  OwnerNumber,
+  Unsettled,
+  type OwnerParts,
+} from './owner-number.ts'
 import { sharingRefusal, standingIn, type RepositoryRefusal } from './repository-standing.ts'
 import { surveyRepository, type Survey } from './repository-survey.ts'
 import { repositoryRefusalText, type RepositoryName } from './repository-texts.ts'
@@ -30,8 +36,11 @@ export interface KeeperParts extends OwnerParts, FormerParts {
 }
 
 export type RepositoryState =
-  /** The member waits for the leader, or for the end of a watch. */
-  | { readonly kind: 'pending' }
+  /**
+   * The member waits for the leader, or for the end of a watch. In a takeover, the repository still
+   * belongs to another cluster.
+   */
+  | { readonly kind: 'pending'; readonly isTakeover: boolean }
   | {
       readonly kind: 'failing'
       readonly reason: string
@@ -55,7 +64,6 @@ export interface RepositoryCheck {
   readonly pauseMs: number
 }
 
-const PENDING = { kind: 'pending' } as const
 /** A check that finds the record unchanged costs one small read. */
 const CHECK_MS = 10_000
 const FOLLOWER_WRITE_INTERVALS = 6
@@ -73,7 +81,7 @@ export class RepositoryKeeper {
   readonly ownership: OwnerNumber
   readonly #parts: KeeperParts
   readonly #formers: FormerRepositories
-  #state: RepositoryState = PENDING
+  #state: RepositoryState = { kind: 'pending', isTakeover: false }
   #checking: Promise<RepositoryCheck> | undefined
   /** The last survey that led to a ready repository. Undefined if another is needed. */
   #surveyed: { readonly version: string; readonly atMs: number } | undefined
@@ -209,8 +217,9 @@ export class RepositoryKeeper {
     // Followers wait for the leader. Otherwise each member could give a shared repository a
     // different id.
     this.#awaitsLeader = standing.kind === 'free' && !facts.isWriter && !isLeaderDone(peers)
-    if (this.#awaitsLeader) return PENDING
     const rivals = standing.kind === 'free' ? standing.rivals : []
+    const pending = { kind: 'pending', isTakeover: isTakeover(rivals, facts) } as const
+    if (this.#awaitsLeader) return pending
     const isYoung = isRenewed && beganMs - this.#renewed.atMs < RENEWAL_MS
     const hasNote = survey.notes.some(({ memberId }) => memberId === facts.memberId)
     const isDue = !isYoung || !hasNote || knownRepository(facts, survey.owner?.id)?.isContested
@@ -218,7 +227,7 @@ export class RepositoryKeeper {
       isOwned && !(facts.isWriter && isDue)
         ? await this.ownership.join(survey.owner, facts)
         : await this.ownership.acquire(survey, facts, rivals, beganMs)
-    if (owner === undefined) return PENDING
+    if (owner === undefined) return pending
     this.#formerNote = formerNote(survey.notes, facts, owner) ?? this.#formerNote
     if (isDue) {
       await this.#leaveNote(owner.id)
@@ -257,8 +266,8 @@ export class RepositoryKeeper {
     const { repository, member } = this.#parts
     const isContested = refusal.kind === 'contested'
     if (isContested && refusal.sign === 'successor') {
-      const successor = await successorOf(this.#parts, survey, facts, changes)
-      if (!(await member.onReplaced(usedId, successor))) throw new Unsettled()
+      // A copy in which only leases have expired has replaced nothing.
+      if (!(await member.onReplaced(usedId, changes !== 'expiries'))) throw new Unsettled()
     }
     const { newest } = survey
     const state = newest.kind === 'saved' ? targetOf(newest) : undefined

@@ -26,7 +26,7 @@ import {
   initialCheckpoint,
   type Checkpoint,
 } from '../apply/checkpoint.ts'
-import type { ClusterMember } from '../apply/membership.ts'
+import type { ClusterMember, Membership } from '../apply/membership.ts'
 import { removedMessage, standAlone, type ForcePorts, type Survivor } from './forced-cluster.ts'
 import { FOUNDING_TERM, foundingEntries, unsettledEnd } from './founding-entries.ts'
 import type { ClusterIdentity, Origin } from './origin.ts'
@@ -90,6 +90,8 @@ export interface Bootstrapped {
   /** The members from a founder's settings until a leader confirms them; otherwise empty. */
   readonly founders: readonly ClusterMember[]
   readonly loggedClientUrls: ReturnType<typeof clientUrlsIn>
+  /** The committed members, if they include this one's publication of its client URLs. */
+  readonly publishedIn: Membership | undefined
 }
 
 export type BootstrapResult =
@@ -138,10 +140,22 @@ export async function bootstrap(
   const lastIndex = log.entries.at(-1)?.index ?? checkpoint.appliedIndex
   const founders = foundersIn(checkpoint, log)
   const loggedClientUrls = clientUrlsIn(checkpoint, log.entries)
+  const publishedIn = membersIfPublished(checkpoint, log)
+  const members = { founders, loggedClientUrls, publishedIn }
   return {
     ok: true,
-    member: { checkpoint, store, leases, raw, lastIndex, founders, loggedClientUrls, savedRecords },
+    member: { checkpoint, store, leases, raw, lastIndex, savedRecords, ...members },
   }
+}
+
+function membersIfPublished(checkpoint: Checkpoint, log: RecoveredLog): Membership | undefined {
+  const { memberId } = checkpoint
+  const committed = log.entries.filter(({ index }) => index <= log.hardState.commit)
+  const membership = membershipAtEnd(checkpoint, committed)
+  const isInCheckpoint = membership.get(memberId)?.clientUrls[0] !== undefined
+  return isInCheckpoint || clientUrlsIn(checkpoint, committed).has(memberId)
+    ? membership
+    : undefined
 }
 
 type Loaded =

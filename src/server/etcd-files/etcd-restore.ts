@@ -59,6 +59,8 @@ export interface RestoreOptions {
   readonly skipHashCheck: boolean
   /** Raises the revision by this much and compacts everything before it. 0 does neither. */
   readonly bumpRevision: number
+  /** A bump reaches at least this revision. */
+  readonly leastRevision?: number | undefined
   readonly onRead?: OnRead
   /** Reads and checks everything, and writes nothing. */
   readonly isDryRun?: boolean
@@ -69,7 +71,14 @@ export interface RestoreOptions {
 }
 
 export type Restored =
-  | { readonly ok: true; readonly revision: number; readonly keys: number; readonly leases: number }
+  | {
+      readonly ok: true
+      readonly revision: number
+      /** The revision before the bump. */
+      readonly sourceRevision: number
+      readonly keys: number
+      readonly leases: number
+    }
   /** One sentence for the operator. */
   | { readonly ok: false; readonly message: string }
 
@@ -139,7 +148,7 @@ export async function restoreHistory(
   options: HistoryOptions,
   logger: Logger,
 ): Promise<Restored> {
-  const { file, dataDirectory, walDirectory, bumpRevision } = options
+  const { file, dataDirectory, walDirectory, bumpRevision, leastRevision = 0 } = options
   try {
     const history = new HistoryCheck()
     const place = { logger, logDisk: walDirectory, allowsOtherFiles: options.allowsOtherFiles }
@@ -154,8 +163,10 @@ export async function restoreHistory(
       }, history)
       const identity = options.identityOf(found)
       const keys = history.liveCount
-      const state = bumpRevision === 0 ? found : await bump(found, bumpRevision, add)
-      result = { ok: true, revision: state.revision, keys, leases: state.leases.length }
+      const by = Math.max(bumpRevision, leastRevision - found.revision)
+      const state = by === 0 ? found : await bump(found, by, add)
+      const { revision, leases } = state
+      result = { ok: true, revision, sourceRevision: found.revision, keys, leases: leases.length }
       // A fence stopped the cluster of the snapshot, and says nothing about its data.
       const alarms = state.alarms.filter(({ memberId, type }) => !isFence(memberId, type))
       if (options.refusesFence && alarms.length < state.alarms.length) throw new Error(FENCED)

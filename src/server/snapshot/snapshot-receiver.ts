@@ -9,6 +9,7 @@
  */
 
 import { assert } from '../../base/assert.ts'
+import { LOST_HISTORY } from '../../base/damage.ts'
 import type { Clock, HeapUsage, Logger } from '../../base/ports.ts'
 import type { WatchHub } from '../../mvcc/watch-hub.ts'
 import type { SnapshotSink } from '../../peer/ports.ts'
@@ -62,6 +63,10 @@ export class SnapshotReceiver {
       logger.warn('refused a snapshot', { from: message.from, busy: this.#isBusy })
       return undefined
     }
+    if (this.#isOtherHistory(checkpoint)) {
+      logger.error(`refused a snapshot: ${LOST_HISTORY}`, { from: message.from })
+      return undefined
+    }
     this.#isBusy = true
     logger.info('receiving database snapshot', {
       'snapshot-index': message.snapshot.index,
@@ -78,6 +83,16 @@ export class SnapshotReceiver {
       appliedIndex === snapshot.index &&
       appliedTerm === snapshot.term
     )
+  }
+
+  /** A later state never has a lower revision, and never forgets that a member has run. */
+  #isOtherHistory({ appliedIndex, revision, membership }: Checkpoint): boolean {
+    const { applier } = this.#ports
+    const isForgotten = membership.members.some(
+      ({ id, clientUrls }) => !clientUrls[0] && applier.membership.get(id)?.clientUrls[0],
+    )
+    const isLater = appliedIndex > applier.appliedIndex
+    return isLater && (isForgotten || revision < applier.store.currentRevision)
   }
 
   #sink(message: MsgSnap, checkpoint: Checkpoint, staging: Promise<StagedState>): SnapshotSink {

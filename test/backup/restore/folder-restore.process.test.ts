@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { prefixRange } from '../../../src/base/key-range.ts'
 import { keyFromText } from '../../../src/base/key.ts'
 import { readBackupKeys } from '../../../src/backup/restore/backup-keys.ts'
@@ -69,14 +69,31 @@ describe('restore FILE', () => {
   test('raises the revision and compacts, unless told not to', async () => {
     const { snapshot } = await newFolder()
     const raised = await restore(snapshot)
-    expect(raised.stdout).toMatch(/^restored revision 1 .*\nraised the revision to 1000000001 /)
+    const [, revision] = /^restored revision 1 .*\nraised the revision to (\d+) /.exec(
+      raised.stdout,
+    )!
+    expect(Number(revision)).toBeGreaterThan(1_000_000_000)
     expect(
       await raised.client.call('KV.Range', { key: Buffer.from('a'), revision: 1 }),
     ).toMatchObject({
       ok: false,
     })
-    expect(await raised.put('a')).toBe(1_000_000_002)
+    expect(await raised.put('a')).toBe(Number(revision) + 1)
     expect(await (await restore(snapshot, '--bump-revision=0')).put('a')).toBe(2)
+  })
+
+  test('uses no revision twice, unless other members must reach the same one', async () => {
+    const { snapshot } = await newFolder()
+    vi.useFakeTimers({ toFake: ['Date'], now: new Date('2030-01-01') })
+    onTestFinished(() => void vi.useRealTimers())
+    const raisedTo = async (...flags: string[]): Promise<number> => {
+      vi.setSystemTime(Date.now() + MINUTE)
+      return Number(/revision to (\d+)/.exec((await tryRestore(snapshot, ...flags)).stdout)?.[1])
+    }
+    const two = '--initial-cluster=default=http://localhost:2380,b=http://localhost:2390'
+    const first = await raisedTo()
+    expect(await raisedTo(two, '--first-member')).toBe(first + 6_000_000)
+    expect(await raisedTo(two)).toBe(1_000_000_001)
   })
 })
 

@@ -47,6 +47,26 @@ describe.concurrent(FORCE, () => {
     await expectOneCluster(cluster)
   })
 
+  it('saves the data of a member whose peers have lost theirs and founded the cluster again', async (test) => {
+    const cluster = await bed.startCluster({ test })
+    const [survivor, others] = [cluster.member(0), cluster.members.slice(1)]
+    const key = Buffer.from('only copy')
+    await survivor.ok('KV.Put', { key })
+    await cluster.hashes()
+    await stopAll(cluster)
+    for (const lost of others) rmSync(lost.dataDirectory, { recursive: true })
+    for (const lost of others) lost.relaunch()
+    await Promise.all(others.map((member) => readyToServe(member)))
+
+    survivor.relaunch()
+    await survivor.exited()
+    expect(survivor.output).toMatch(/have lost data that this member has.* --force-new-cluster/)
+    await Promise.all(others.map((member) => member.kill9()))
+    force(survivor)
+    await readyToServe(survivor)
+    expect((await survivor.ok('KV.Range', { key }))['count']).toBe('1')
+  })
+
   it('works again after a start without it', async (test) => {
     const cluster = await stoppedCluster(test, [FORCE])
     const survivor = cluster.member(0)

@@ -20,6 +20,7 @@ function newMember() {
   return {
     run,
     check,
+    awaitsCheck: () => absence.awaitsCheck(nowMs),
     freeze: (seconds: number) => absence.observe((nowMs += seconds * 1000), true),
   }
 }
@@ -48,4 +49,19 @@ test.for([
   freeze(15)
   check(state, agoMs)
   expect([run(1), run(60)]).toEqual(expected)
+})
+
+test.for([
+  ['until it finds its repository', OWN, false],
+  ['for five seconds at most', LOST, true],
+] as const)('a member that has returned holds its writes %s', ([, state, isStillHeld]) => {
+  const { run, check, freeze, awaitsCheck } = newMember()
+  freeze(9)
+  expect(awaitsCheck()).toBe(false)
+  freeze(15)
+  expect(awaitsCheck()).toBe(true)
+  check(state)
+  expect(awaitsCheck()).toBe(isStillHeld)
+  run(5)
+  expect(awaitsCheck()).toBe(false)
 })

@@ -28,6 +28,7 @@ function leaderJob() {
     },
     metrics: { registry: new Registry() },
     noteRoleWith: () => undefined,
+    holdWritesWhile: () => undefined,
     reportBackupWith: (given: () => BackupReport) => (seen.report = given),
     observeLeading: (given: () => void) => (seen.onLeading = given),
   }

@@ -22,6 +22,8 @@ import {
   saved,
 } from '../own-backup.ts'
 
+const FENCED = { ok: false, message: expect.stringContaining('corrupt cluster') }
+
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
@@ -202,13 +204,15 @@ test.concurrent('a cluster from an old copy of the volume saves nothing, and ser
   expect(await isFenced(copy)).toBe(false)
 })
 
-test.concurrent("a rehearsal with production's flags serves, but does not take its repository", async (test) => {
+test.concurrent("a rehearsal with production's flags accepts no write, and leaves the repository alone", async (test) => {
   const [production, repository] = await startProduction(test)
   const rehearsal = await emptyMember(test)
   await restoreInto(rehearsal, repository)
   rehearsal.launch(flagsOf(rehearsal, 'production', repository))
+  await rehearsal.waitForOutput(/ready to serve client requests/)
+  expect(await rehearsal.call('KV.Put', { key: Buffer.from('rehearsal') })).toMatchObject(FENCED)
   await rehearsal.waitForOutput(/another version of this cluster may be running/)
-  await put(rehearsal, 'rehearsal')
+  await put(production, 'later')
   expect(clustersIn(repository)).toEqual(new Set([(await production.status()).clusterId]))
   await restorable(production)
 })
@@ -235,7 +239,7 @@ test.concurrent('production gets its repository back from a rehearsal that ran w
   await comesBackWith(production, ['later', 'production'])
 })
 
-test.concurrent('a frozen cluster fences itself at the first write of its restore, until it is disarmed', async (test) => {
+test.concurrent('a frozen cluster that was replaced refuses even a queued write, until it is disarmed', async (test) => {
   const [frozen, repository] = await startProduction(test)
   const restored = await emptyMember(test)
   frozen.pause()
@@ -243,12 +247,10 @@ test.concurrent('a frozen cluster fences itself at the first write of its restor
   restored.launch(flagsOf(restored, 'production', repository))
   await readyToServe(restored)
   await restorable(restored)
-  frozen.resume()
-  await frozen.waitForOutput(/with another version of this data/)
-  expect(await isFenced(frozen)).toBe(false)
-
+  const queued = frozen.call('KV.Put', { key: Buffer.from('queued') })
   await put(restored, 'restored')
-  await untilEventually('the fence', () => isFenced(frozen))
+  frozen.resume()
+  expect(await queued).toMatchObject(FENCED)
   const disarm = ['alarm', 'disarm', '--allow-split-brain', '--endpoints', frozen.endpoint]
   expect((await run(...disarm))[0]).toBe(0)
   await frozen.terminate()

@@ -117,7 +117,7 @@ test('a cluster takes its repository back from a copy that has saved only shared
   await start().check()
   await takeByCopy(store, NINE)
   const keeper = start()
-  expect((await keeper.check()).state).toEqual({ kind: 'pending' })
+  expect((await keeper.check()).state).toEqual({ kind: 'pending', isTakeover: false })
   state.nowMs += 60_000
   expect((await keeper.check()).state).toMatchObject({ kind: 'ready' })
   expect(state.alarms).toEqual([])

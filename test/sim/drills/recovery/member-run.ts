@@ -114,7 +114,9 @@ export class MemberRun {
     this.#search.witness.watch(() => ({ clusterId, restoredHash, isNew: isNew() }))
     await this.#search.close()
     const gateway = this.#listen()
-    const difference = await this.#search.compareRestores(checkpoint)
+    const difference =
+      (await this.#search.compareRestores(checkpoint)) ??
+      (await this.#search.compareHistories(booted.member))
     if (difference !== undefined) return difference
     const server = this.#newServer(storage, booted.member, gateway)
     server.view.onCommit((commit) => generation.onCommit(commit, stage.nowMs))
@@ -201,7 +203,7 @@ export class MemberRun {
         (this.#backup = startBackupThread({ ...this.#parts, server, settings, storeFor }, calls)),
     })
     server.jobs.push(...jobs.map((job) => new Supervisor(job, process, logger)))
-    return awaitJobs(jobs, process)
+    return awaitJobs(jobs, server, process)
   }
 
   #serve(server: MemberServer, storage: Stores): void {
