@@ -1,6 +1,8 @@
 /** The program behind `quorate`: runs a client command or a server, and loads only that one. */
 
+import { splitCommand } from '../cli/command-name.ts'
 import { inFlags, runCommand } from '../cli/commands.ts'
+import { keepFootprintSmall } from './runtime/small-footprint.ts'
 
 const PRESETS = '_QUORATE_PRESETS'
 /** The launcher sets this variable if it was started with SIGHUP ignored, as by `nohup`. */
@@ -15,11 +17,17 @@ export async function main(): Promise<number | undefined> {
     const { ignoreHangUp } = await import('../supervision/hang-up.ts')
     ignoreHangUp()
   }
+  if (runsProgram(words)) keepFootprintSmall()
   const exitCode = await runCommand(words)
   if (exitCode !== undefined) return exitCode
   const { runServerCommand } = await import('./server-command.ts')
   await runServerCommand(words, presets)
   return undefined
+}
+
+function runsProgram(words: readonly string[]): boolean {
+  const { name, rest } = splitCommand(words, 'any')
+  return name === 'lock' || name === 'run' || (name === 'service' && rest.includes('run'))
 }
 
 /**

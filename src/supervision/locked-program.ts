@@ -7,7 +7,6 @@ import type { KeptLease } from '../client/locks/kept-lease.ts'
 import { onAbort } from '../client/signals.ts'
 import { hidesProcesses } from './process-table.ts'
 import { SupervisedProgram } from './supervised-program.ts'
-import { hasTerminal } from './terminal.ts'
 
 /**
  * The share of the TTL after which the program is stopped, passed as the lease's `trustedShare`. It
@@ -37,14 +36,13 @@ export async function runUntilLoss(
   const program = new SupervisedProgram(command, {
     commandName: 'lock',
     variables,
+    mark: `ETCD_LOCK_KEY=${variables['ETCD_LOCK_KEY']}`,
     includesChildren,
-    // Only a session of its own shows which children a program has left behind.
-    keepsTerminal: !includesChildren && hasTerminal(),
-    onStart: () => {
-      stopListening = onAbort(lease.signal, () => program.terminate(graceMsOf(lease)))
-    },
     // The lease may have expired during the suspension, and no timer has fired yet.
     beforeResume: () => lease.checkDeadline(),
+  })
+  void program.started.then(() => {
+    stopListening = onAbort(lease.signal, () => program.terminate(graceMsOf(lease)))
   })
   try {
     const code = await program.exitCode

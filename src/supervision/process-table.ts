@@ -13,9 +13,10 @@ export interface ProcessEntry {
   readonly startTime: number
   /** True for a zombie. Zombies stay forever in a container that has no init process. */
   readonly hasExited: boolean
-  /** The number of the signal that has killed a zombie, or 0. */
-  readonly killedBy: number
-  readonly ignoresSigterm: boolean
+  /** Whether its group is the one that its terminal sends Ctrl-C to. */
+  readonly isInForeground: boolean
+  /** One bit for each signal. */
+  readonly ignoredSignals: number
 }
 
 /** The numbers that proc(5) gives to the fields of /proc/PID/stat. */
@@ -24,13 +25,11 @@ const FIELD = {
   parent: 4,
   group: 5,
   session: 6,
+  foreground: 8,
   threads: 20,
   start: 22,
   ignored: 33,
-  status: 52,
 }
-const SIGTERM_BIT = 1 << (constants.signals.SIGTERM - 1)
-const SIGNAL_OF_STATUS = 0x7f
 
 export function listProcesses(): ProcessEntry[] {
   const names = attempt(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? []
@@ -46,6 +45,18 @@ export function hidesProcesses(): boolean {
 export function findProcess(pid: number): ProcessEntry | undefined {
   if (isProcOurs()) return attempt(() => readEntry(pid))
   return listProcesses().find((entry) => entry.pid === pid)
+}
+
+/** Whether the process was started with a variable, which is given as `NAME=value`. */
+export function hasVariable(pid: number, variable: string): boolean {
+  return attempt(() => readFileSync(`/proc/${pid}/environ`).includes(`${variable}\0`)) === true
+}
+
+export function ignores(
+  entry: Pick<ProcessEntry, 'ignoredSignals'>,
+  signal: NodeJS.Signals,
+): boolean {
+  return (entry.ignoredSignals & (1 << (constants.signals[signal] - 1))) !== 0
 }
 
 /** After `unshare --pid`, /proc still shows the IDs of the outer namespace. */
@@ -68,8 +79,8 @@ function readEntry(pid: number): ProcessEntry {
     startTime: field(FIELD.start),
     // A process also shows as a zombie when only its main thread has exited.
     hasExited: fields[0] === 'Z' && field(FIELD.threads) <= 1,
-    killedBy: field(FIELD.status) & SIGNAL_OF_STATUS,
-    ignoresSigterm: (field(FIELD.ignored) & SIGTERM_BIT) !== 0,
+    isInForeground: field(FIELD.foreground) === field(FIELD.group),
+    ignoredSignals: field(FIELD.ignored),
   }
 }
 

@@ -1,13 +1,19 @@
 /**
- * Finds and signals the processes of a program that runs under a session leader: its descendants,
- * and the members of the sessions that the leader and they have started. Without /proc, it can
- * reach only the program, and the process groups that it or the leader has started.
+ * Finds the processes of a program: its descendants, and the members of the sessions that it and
+ * they have started. Without /proc, it finds only the program's process group, or else the program.
  */
 
-import { listProcesses, type ProcessEntry } from './process-table.ts'
+import { findProcess, hasVariable, listProcesses, type ProcessEntry } from './process-table.ts'
 
 /** A negative `pid` stands for a process group whose members /proc does not show. */
-export type TreeMember = Pick<ProcessEntry, 'pid' | 'name' | 'group' | 'ignoresSigterm'>
+export type TreeMember = Pick<ProcessEntry, 'pid' | 'name' | 'group' | 'ignoredSignals'>
+
+/** In the command's own session, only an inherited variable shows whose child an orphan was. */
+export interface JobMark {
+  readonly session: number | undefined
+  /** As `NAME=value`. */
+  readonly variable: string
+}
 
 /** `refused` means that the target belongs to another user. */
 export type Delivery = 'sent' | 'refused' | 'gone'
@@ -23,78 +29,50 @@ export function sendSignal(target: number, signal: NodeJS.Signals | 0): Delivery
 }
 
 export class ProcessTree {
-  readonly leader: number
-  readonly #program: number
+  readonly program: number
+  readonly #mark: JobMark | undefined
   /**
-   * The sessions that belong to the tree. They are remembered between scans, because a child can no
-   * longer be found through its parent once that parent has exited.
+   * The sessions that belong to the tree, and the start time of each process in the last scan. They
+   * are remembered because a child cannot be found through a parent that has exited.
    */
   #sessions: Set<number>
-  /** The start time of each process in the last scan, so that an orphan stays in the tree. */
-  #known = new Map<number, number>()
-  /** Whether the leader has stayed in the command's group, which holds other processes too. */
-  readonly #sharesGroup: boolean
-  /** Remembered because the kernel may reuse the program's ID. */
-  #isProgramGone = false
+  #known: Map<number, number | undefined>
 
-  constructor(leader: number, program: number) {
-    this.leader = leader
-    this.#program = program
-    this.#sharesGroup = sendSignal(-leader, 0) === 'gone'
-    // The program's ID is that of a session if the program calls setsid.
-    this.#sessions = new Set([leader, program])
+  constructor(program: number, mark?: JobMark) {
+    this.program = program
+    this.#mark = mark
+    this.#sessions = new Set([program])
+    this.#known = new Map([[program, findProcess(program)?.startTime]])
   }
 
-  /** Returns the running processes, without the session leader and its signal witness. */
   running(): TreeMember[] {
-    const { leader } = this
+    const { program } = this
     const table = listProcesses()
-    const members: TreeMember[] = this.#trace(table).filter(
-      ({ pid, parent, hasExited }) =>
-        !hasExited && (pid === this.#program || (pid !== leader && parent !== leader)),
-    )
-    // The mount option `hidepid` hides other users' processes. So if /proc shows no member of a
-    // group, test with signal 0 whether the group still exists.
-    for (const group of [leader, this.#program]) {
-      if (table.some((entry) => entry.group === group) || sendSignal(-group, 0) === 'gone') continue
-      members.push({ pid: -group, name: 'a process group', group, ignoresSigterm: false })
-    }
-    this.#isProgramGone ||= sendSignal(this.#program, 0) === 'gone'
-    if (!this.#isProgramGone && !table.some(({ pid }) => pid === this.#program))
-      members.push({
-        pid: this.#program,
-        name: 'the program',
-        group: leader,
-        ignoresSigterm: false,
-      })
-    return members
+    const members: TreeMember[] = this.#trace(table).filter(({ hasExited }) => !hasExited)
+    if (table.some(({ pid, group }) => pid === program || group === program)) return members
+    // There may be no /proc, or its mount option `hidepid` may hide other users' processes.
+    const pid = [-program, program].find((target) => sendSignal(target, 0) !== 'gone')
+    if (pid === undefined) return members
+    return [...members, { pid, name: 'the program', group: program, ignoredSignals: 0 }]
   }
 
-  /**
-   * Signals the running processes, and returns them. If it can, it signals whole groups, which also
-   * reaches a child that was forked after the scan.
-   */
-  signal(signal: NodeJS.Signals): TreeMember[] {
+  /** Returns the processes that were running. Repeat it, because one may fork after the scan. */
+  kill(): TreeMember[] {
     const members = this.running()
-    if (this.#sharesGroup) {
-      for (const { pid } of members) sendSignal(pid, signal)
-      return members
-    }
-    const groups = new Set(members.map(({ group }) => group))
-    // The leader's group comes last, because the leader may be the caller.
-    if (groups.delete(this.leader)) groups.add(this.leader)
-    for (const group of groups) sendSignal(-group, signal)
+    if (members.some(({ group }) => group === this.program)) sendSignal(-this.program, 'SIGKILL')
+    for (const { pid } of members) sendSignal(pid, 'SIGKILL')
     return members
   }
 
   #trace(table: readonly ProcessEntry[]): ProcessEntry[] {
     const members = new Map<number, ProcessEntry>()
-    const isNewMember = ({ pid, parent, session, startTime }: ProcessEntry): boolean =>
-      !members.has(pid) &&
-      (this.#sessions.has(session) ||
-        members.has(parent) ||
-        pid === this.leader ||
-        this.#known.get(pid) === startTime)
+    const marked = new Set(table.filter((entry) => this.#isMarked(entry)))
+    const isNewMember = (entry: ProcessEntry): boolean =>
+      !members.has(entry.pid) &&
+      (this.#sessions.has(entry.session) ||
+        members.has(entry.parent) ||
+        marked.has(entry) ||
+        this.#known.get(entry.pid) === entry.startTime)
     for (let found = table.find(isNewMember); found; found = table.find(isNewMember)) {
       members.set(found.pid, found)
       if (found.session === found.pid) this.#sessions.add(found.session)
@@ -104,5 +82,9 @@ export class ProcessTree {
     this.#sessions = new Set([...this.#sessions].filter((session) => inUse.has(session)))
     this.#known = new Map([...members.values()].map(({ pid, startTime }) => [pid, startTime]))
     return [...members.values()]
+  }
+
+  #isMarked({ pid, session }: ProcessEntry): boolean {
+    return this.#mark?.session === session && hasVariable(pid, this.#mark.variable)
   }
 }

@@ -1,70 +1,68 @@
-/** Starts a program as a child of this process, in this process's group. */
+/** Starts a program as a child of this process. */
 
+import { spawn, type SpawnOptions } from 'node:child_process'
 import { once } from 'node:events'
-import { Worker } from 'node:worker_threads'
+import { accessSync, constants as files, statSync } from 'node:fs'
+import { constants } from 'node:os'
+import { join } from 'node:path'
 import { ignoresHangUp } from './hang-up.ts'
-import { followReports, spawnProgram, type Launch, type StartedProgram } from './launch.ts'
 
-export interface ProgramOptions {
-  /** Added to the program's environment. */
-  readonly variables?: Readonly<Record<string, string>>
-  /** As in etcdctl, a program gets no input by default. */
-  readonly hasInput?: boolean
+const REASONS: Readonly<Record<string, string>> = {
+  ENOENT: 'no such program; check its name and PATH',
+  EACCES: 'it is not an executable file',
+}
+/** Node cannot start a child that ignores a signal, but a shell can. */
+const IGNORING_HANG_UP = ['/bin/sh', '-c', 'trap "" HUP; exec "$@"', 'sh']
+
+/** Changes to our own environment. An undefined value removes the variable. */
+export type Variables = Readonly<Record<string, string | undefined>>
+
+export interface StartedProgram {
+  readonly pid: number
+  /** As a shell reports it, which is 128 plus the signal's number after a signal. */
+  readonly exitCode: Promise<number>
 }
 
-/** Counts SIGCHLD for the threads of spawn-worker.ts. */
-const childSignals = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
-/** Threads are reused, because `watch` starts a program for every event. */
-const idleThreads: Worker[] = []
-
-export function launchOf(command: readonly string[], options: ProgramOptions): Launch {
-  const { variables, hasInput = false } = options
-  const env = { ...process.env, ...variables }
-  return { command, env, hasInput, ignoresHangUp: ignoresHangUp() }
-}
-
-/** Runs a program and forwards no signals to it. Returns the exit code as a shell reports it. */
+/** Runs a program without input, and forwards no signals to it. Returns its exit code. */
 export async function runProgram(
   command: readonly string[],
-  variables: Readonly<Record<string, string>>,
+  variables: Variables,
 ): Promise<number> {
-  const { exit } = await startProgram(launchOf(command, { variables }))
-  return (await exit).code
+  const program = await startProgram(command, variables, {
+    stdio: ['ignore', 'inherit', 'inherit'],
+  })
+  return program.exitCode
 }
 
 /** Rejects if the program cannot start. */
-export async function startProgram(launch: Launch): Promise<StartedProgram> {
-  if (process.platform !== 'linux') return spawnProgram(launch)
-  // A program can run without the thread, which only serves to detect real-time signals.
-  const thread = idleThreads.pop() ?? (await startThread().catch(() => undefined))
-  return thread === undefined ? spawnProgram(launch) : startOnThread(thread, launch)
+export async function startProgram(
+  command: readonly string[],
+  variables: Variables,
+  options: Pick<SpawnOptions, 'stdio' | 'detached'>,
+): Promise<StartedProgram> {
+  const env = { ...process.env, ...variables }
+  // A shell would report a missing program as an exit with 127, so such a one is spawned directly.
+  const needsShell = ignoresHangUp() && isExecutable(command[0] ?? '', env['PATH'] ?? '')
+  const [program = '', ...args] = needsShell ? [...IGNORING_HANG_UP, ...command] : command
+  const child = spawn(program, args, { ...options, env })
+  if (child.pid === undefined) {
+    const [error] = (await once(child, 'error')) as [NodeJS.ErrnoException]
+    throw new Error(`cannot run ${program}: ${REASONS[error.code ?? ''] ?? error.message}`)
+  }
+  const exitCode = once(child, 'exit').then(([code, signal]) =>
+    signal === null ? (code as number) : 128 + constants.signals[signal as NodeJS.Signals],
+  )
+  return { pid: child.pid, exitCode }
 }
 
-async function startThread(): Promise<Worker> {
-  // This is the file's name after the build.
-  const url = new URL('./spawn-worker.js', import.meta.url)
-  // Connecting the thread's output to ours would make the program's pipes non-blocking.
-  const options = { workerData: childSignals, env: {}, execArgv: [], stdout: true, stderr: true }
-  const resourceLimits = { maxYoungGenerationSizeMb: 1, codeRangeSizeMb: 16 }
-  const thread = new Worker(url, { ...options, resourceLimits })
-  await once(thread, 'message')
-  return thread
-}
-
-function startOnThread(thread: Worker, launch: Launch): Promise<StartedProgram> {
-  const wake = (): void => {
-    Atomics.add(childSignals, 0, 1)
-    Atomics.notify(childSignals, 0)
-  }
-  const release = (): void => {
-    process.off('SIGCHLD', wake)
-    thread.removeAllListeners('message').unref()
-    idleThreads.push(thread)
-  }
-  process.on('SIGCHLD', wake)
-  thread.ref()
-  thread.postMessage(launch)
-  const started = followReports((onReport) => thread.on('message', onReport))
-  started.then(({ exit }) => exit).then(release, release)
-  return started
+function isExecutable(program: string, searchPath: string): boolean {
+  const inFolders = searchPath.split(':').map((folder) => join(folder, program))
+  return (program.includes('/') ? [program] : inFolders).some((path) => {
+    try {
+      accessSync(path, files.X_OK)
+      return statSync(path).isFile()
+    } catch {
+      return false
+    }
+  })
 }

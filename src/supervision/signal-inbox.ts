@@ -22,11 +22,6 @@ type Recipient = (signal: NodeJS.Signals, audience: Audience) => void
 
 export class SignalInbox {
   readonly #hurry = new AbortController()
-  /**
-   * Aborts when the inbox is closed. If there is a `beforeStop`, it also aborts at the second stop
-   * signal.
-   */
-  readonly hurry: AbortSignal = this.#hurry.signal
   readonly #beforeStop: StopPreparation | undefined
   readonly #groupWitness: SignalWitness | undefined
   readonly #outsideWitness: SignalWitness | undefined
@@ -35,6 +30,7 @@ export class SignalInbox {
   /** Stop signals that wait for `beforeStop`. */
   readonly #held = new Set<NodeJS.Signals>()
   readonly #lastStopMs = new Map<NodeJS.Signals, number>()
+  readonly #pending = new Set<Promise<void>>()
   #prepared: Promise<void> | undefined
   #recipient: Recipient | undefined
   #interrupts = 0
@@ -46,6 +42,18 @@ export class SignalInbox {
       this.#outsideWitness = new SignalWitness('own session')
     }
     for (const signal of FORWARDED_SIGNALS) process.on(signal, this.#receive)
+  }
+
+  /** Resolves once the witnesses have reported all signals so far. Their traps are set by then. */
+  async ready(): Promise<void> {
+    await Promise.all([this.#groupWitness?.flush(), this.#outsideWitness?.flush()])
+  }
+
+  /** Delivers the signals that have arrived. One of them may have ended the program already. */
+  async flush(): Promise<void> {
+    this.#hurry.abort()
+    await this.ready()
+    await Promise.all(this.#pending)
   }
 
   /** Call it once the program has started. */
@@ -63,8 +71,10 @@ export class SignalInbox {
   }
 
   readonly #receive = (signal: NodeJS.Signals): void => {
-    if (this.#recipient === undefined) this.#early.add(signal)
-    else void (isStopSignal(signal) ? this.#stop(signal) : this.#deliver(signal))
+    if (this.#recipient === undefined) return void this.#early.add(signal)
+    const delivery = isStopSignal(signal) ? this.#stop(signal) : this.#deliver(signal)
+    this.#pending.add(delivery)
+    void delivery.then(() => this.#pending.delete(delivery))
   }
 
   /**
@@ -80,7 +90,7 @@ export class SignalInbox {
     }
     this.#lastStopMs.set(signal, nowMs)
     if (this.#prepared !== undefined) this.#hurry.abort()
-    this.#prepared ??= this.#beforeStop?.(this.hurry)
+    this.#prepared ??= this.#beforeStop?.(this.#hurry.signal)
     if (this.#held.has(signal)) return
     this.#held.add(signal)
     await this.#prepared

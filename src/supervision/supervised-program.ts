@@ -1,83 +1,80 @@
 /**
- * A program that gets its signals through this process, so that a command can prepare for a stop.
+ * Runs the program of `lock`, `run` or `service run`. In the foreground of a terminal, it shares
+ * that terminal, as under flock. Otherwise it leads its own session, as under systemd.
  *
- * By default the program runs in its own session. Each signal is forwarded once, to the processes
- * that it would have reached without that session:
+ * It gets each signal once. We forward a signal to the processes that it has missed:
  *
  *     sent to                          forwarded to
  *     this process                     the program
- *     our group, as by Ctrl-C          the program's group
- *     all processes, as by systemd     nobody, because the program has it already
+ *     our group, as by Ctrl-C          the program's group, if that is not ours
+ *     all processes, as by systemd     nobody
  */
 
 import { spawnSync } from 'node:child_process'
 import { write } from 'node:fs'
-import { constants } from 'node:os'
+import { isatty } from 'node:tty'
 import { MONOTONIC_CLOCK } from '../client/locks/alarm-clock.ts'
 import { onAbort, sleep } from '../client/signals.ts'
 import { visibleName } from '../config/texts.ts'
-import type { ProgramExit, StartedProgram } from './launch.ts'
-import { listProcesses } from './process-table.ts'
-import { sendSignal, type TreeMember } from './process-tree.ts'
-import { launchOf, startProgram, type ProgramOptions } from './program.ts'
-import { startInSession, type ProgramInSession } from './session.ts'
+import { findProcess, ignores } from './process-table.ts'
+import { ProcessTree, sendSignal, type TreeMember } from './process-tree.ts'
+import { startProgram, type StartedProgram, type Variables } from './program.ts'
 import { SignalInbox, type Audience, type StopPreparation } from './signal-inbox.ts'
 import { isStopSignal } from './signal-witness.ts'
+import { isInForeground } from './terminal.ts'
+import { startWatchdog } from './watchdog.ts'
 
 /** Only a parent is notified of an exit, so the program's children are polled. */
 const POLL_MS = { first: 10, longest: 640 }
+/** The time between our own SIGTERM and SIGKILL. It is systemd's default. */
+const STOP_LIMIT_MS = 90_000
 const NAMED_PROCESSES = 5
-const STDERR = 2
+const [STDIN, STDERR] = [0, 2]
 
-export interface Supervision extends ProgramOptions {
+export interface Supervision {
   /** The command that supervises the program, such as `lock`. A warning names it. */
   readonly commandName: string
-  /** Leaves the program in our session, where it can open /dev/tty but gets Ctrl-C directly. */
-  readonly keepsTerminal?: boolean | undefined
+  readonly variables?: Variables
+  /** One of the variables, as `NAME=value`, that no other program has. */
+  readonly mark?: string
   /** Sends stop signals to the program's children too, and waits until all of them have exited. */
   readonly includesChildren?: boolean
-  readonly onStart?: () => void
-  readonly beforeStop?: StopPreparation
-  /** Runs after Ctrl-Z and `fg`, while the program is still suspended. */
+  readonly beforeStop?: StopPreparation | undefined
+  /** Runs after Ctrl-Z and `fg`, while a program in its own session is still suspended. */
   readonly beforeResume?: () => void
 }
-
-/** On Windows, a program has no tree and needs no closing. */
-type Program = StartedProgram & Partial<ProgramInSession>
-
-type Target = Pick<TreeMember, 'pid' | 'name'>
 
 export class SupervisedProgram {
   /** The exit code as a shell reports it. Rejects if the program cannot start. */
   readonly exitCode: Promise<number>
+  /** Resolves once the program runs, and never if it cannot start. */
+  readonly started: Promise<void>
   /** Whether `terminate` has found any process to stop. */
   wasTerminated = false
   /** Names the processes that we were not allowed to stop, if there were any. */
   unstoppable: string | undefined
   readonly #options: Supervision
   readonly #inbox: SignalInbox
-  readonly #hasOwnSession: boolean
+  readonly #self = findProcess(process.pid)
   readonly #closed = new AbortController()
-  /** The stop signals so far, by number, and whether each has reached the program's children. */
-  readonly #stops = new Map<number, boolean>()
-  /** The processes that were not ignoring SIGTERM when the first stop signal came. */
-  #responsive: Set<number> | undefined
-  #program: Program | undefined
-  #hasExited = false
-  /** Ctrl-Z may come after the program has started, but before we know its ID. */
-  #mustSuspend = false
+  /** The processes that a stop signal has reached. It is undefined until the first such signal. */
+  #stopping: Set<number> | undefined
+  #tree: ProcessTree | undefined
+  #phase: 'running' | 'exited' | 'cleaning up' = 'running'
 
   /** Starts the program. Call `close` once it has ended. */
   constructor(command: readonly string[], options: Supervision) {
     this.#options = options
     this.#inbox = new SignalInbox(options.beforeStop)
-    // On Windows, a detached program would lose the console.
-    const isWindows = process.platform === 'win32'
-    this.#hasOwnSession = !isWindows && options.keepsTerminal !== true
-    if (this.#hasOwnSession) process.on('SIGTSTP', this.#suspend)
-    const launch = launchOf(command, options)
-    const started = isWindows ? startProgram(launch) : startInSession(launch, this.#hasOwnSession)
-    this.exitCode = started.then((program) => this.#follow(program))
+    const starting = this.#start(command)
+    this.started = new Promise(
+      (resolve) =>
+        void starting.then(
+          () => resolve(),
+          () => undefined,
+        ),
+    )
+    this.exitCode = starting.then((program) => this.#follow(program))
   }
 
   /**
@@ -86,92 +83,95 @@ export class SupervisedProgram {
    */
   terminate(graceMs: number): void {
     this.unstoppable = undefined
-    const killMs = MONOTONIC_CLOCK.nowMs() + graceMs
-    const cancel = MONOTONIC_CLOCK.at(killMs, () => void this.#kill())
-    onAbort(this.#closed.signal, cancel)
-    this.wasTerminated = this.#stopAll(graceMs > 0 ? 'SIGTERM' : 'SIGKILL').length > 0
+    const members = this.#running()
+    this.wasTerminated = members.length > 0
+    this.#killAfter(graceMs)
+    if (process.platform === 'win32') this.#killOnWindows()
+    else this.#send(graceMs > 0 ? 'SIGTERM' : 'SIGKILL', members)
+  }
+
+  /** Stops the program so that another can replace it, and cleans up whatever its exit code. */
+  async stop(): Promise<void> {
+    this.#killAfter(STOP_LIMIT_MS)
+    if (process.platform === 'win32') this.#killOnWindows()
+    else if (this.#stopping === undefined) this.#forward('SIGTERM', 'process')
+    await this.exitCode.catch(() => undefined)
+    await this.#cleanUp()
   }
 
   /** Stops the helper processes, and removes our signal handlers. */
   async close(): Promise<void> {
     this.#closed.abort()
-    process.off('SIGWINCH', this.#signalGroups).off('SIGTSTP', this.#suspend)
-    await this.#program?.close?.()
+    process.off('SIGTSTP', this.#suspend)
     await this.#inbox.close()
   }
 
-  async #follow(program: Program): Promise<number> {
-    this.#program = program
-    if (this.#hasOwnSession) process.on('SIGWINCH', this.#signalGroups)
-    this.#options.onStart?.()
-    if (this.#mustSuspend) this.#suspend()
-    this.#inbox.deliverTo((signal, audience) => this.#forward(signal, audience))
-    const exit = await program.exit
-    this.#hasExited = true
+  async #follow({ exitCode }: StartedProgram): Promise<number> {
     const { includesChildren } = this.#options
-    if (!includesChildren) await this.#cleanUpAfterWrapper(exit)
-    if (includesChildren || this.wasTerminated) await this.#waitWhile(() => true)
-    return exit.code
+    this.#inbox.deliverTo((signal, audience) => this.#forward(signal, audience))
+    const code = await exitCode
+    this.#phase = 'exited'
+    await this.#inbox.flush()
+    // A wrapper such as `npm start` exits on a stop signal without passing it on. A program that
+    // exits with 0 is no such wrapper, and may leave processes behind on purpose.
+    if (this.#stopping && code !== 0 && !includesChildren) await this.#cleanUp()
+    if (includesChildren || this.wasTerminated) await this.#waitForChildren()
+    return code
+  }
+
+  async #start(command: readonly string[]): Promise<StartedProgram> {
+    const { variables = {}, mark: variable } = this.#options
+    const mark = variable === undefined ? undefined : { session: this.#self?.session, variable }
+    const watchdog = process.platform === 'win32' ? undefined : startWatchdog(mark)
+    onAbort(this.#closed.signal, () => watchdog?.dismiss())
+    await this.#inbox.ready()
+    const detached = !isInForeground()
+    if (detached) process.on('SIGTSTP', this.#suspend)
+    // Outside the terminal's session, nothing would keep it from taking keys meant for the shell.
+    const input = detached && isatty(STDIN) ? 'ignore' : 'inherit'
+    const program = await startProgram(command, variables, {
+      stdio: [input, 'inherit', 'inherit'],
+      detached,
+    })
+    watchdog?.guard(program.pid)
+    this.#tree = new ProcessTree(program.pid, mark)
+    return program
+  }
+
+  #running(): TreeMember[] {
+    return this.#tree?.running() ?? []
   }
 
   #forward(signal: NodeJS.Signals, audience: Audience): void {
     const isStop = isStopSignal(signal)
-    if (isStop) this.#recordStop(constants.signals[signal], audience)
-    if (audience === 'all') return
-    if (isStop && this.#options.includesChildren) this.#stopAll(signal)
-    else if (audience === 'group') this.#signalGroups(signal)
-    else this.#signalProgram(signal)
-  }
-
-  #recordStop(signal: number, audience: Audience): void {
-    this.#stops.set(signal, audience !== 'process' || this.#stops.get(signal) === true)
-    // In our session, children can be found only while their parent lives, so the tree must look.
-    this.#program?.tree?.running()
-    this.#responsive ??= new Set(
-      listProcesses().flatMap((one) => (one.ignoresSigterm ? [] : one.pid)),
-    )
-  }
-
-  /**
-   * Returns the process groups that get a signal that was sent to our group. One is the session
-   * leader's. The other exists only if the program has called setpgid or setsid, as `timeout` does.
-   */
-  #groups(): number[] {
-    return [this.#program?.tree?.leader, this.#program?.pid].filter((id) => id !== undefined)
-  }
-
-  readonly #signalGroups = (signal: NodeJS.Signals): void => {
-    for (const group of this.#groups()) sendSignal(-group, signal)
-  }
-
-  #signalProgram(signal: NodeJS.Signals): Target[] {
-    if (this.#program === undefined || this.#hasExited) return []
-    const target = { pid: this.#program.pid, name: 'the program' }
-    if (sendSignal(target.pid, signal) === 'refused' && isStopSignal(signal))
-      this.#warnOfRefusals([target])
-    return [target]
-  }
-
-  /** Signals the program and its children, and returns the processes that were running. */
-  #stopAll(signal: NodeJS.Signals): Target[] {
-    if (process.platform === 'win32' && !this.#hasExited) {
-      spawnSync('taskkill', ['/pid', String(this.#program?.pid), '/t', '/f'], { stdio: 'ignore' })
-    }
-    const targets = this.#program?.tree?.signal(signal) ?? this.#signalProgram(signal)
-    this.#warnOfRefusals(targets)
-    return targets
-  }
-
-  /** Repeats the signal, because a child may start a new group between a scan and the signal. */
-  async #kill(): Promise<void> {
-    while (!this.#closed.signal.aborted) {
-      this.#stopAll('SIGKILL')
-      await sleep(POLL_MS.longest, this.#closed.signal)
+    if (isStop && this.#phase === 'cleaning up') return void this.#kill()
+    const members = this.#running()
+    const hasIt = ({ group }: TreeMember): boolean =>
+      audience === 'all' || (audience === 'group' && group === this.#self?.group)
+    const targets = this.#addressees(members, isStop, audience).filter((one) => !hasIt(one))
+    this.#send(signal, targets)
+    if (!isStop) return
+    this.#stopping ??= new Set()
+    for (const member of [...targets, ...members.filter(hasIt)]) {
+      if (!ignores(member, signal)) this.#stopping.add(member.pid)
     }
   }
 
-  /** A signal to a group succeeds if it reaches any member, so each process is tested by itself. */
-  #warnOfRefusals(targets: readonly Target[]): void {
+  #addressees(members: TreeMember[], isStop: boolean, audience: Audience): TreeMember[] {
+    const program = this.#tree?.program
+    if (isStop && this.#options.includesChildren) return members
+    if (audience === 'group') return members.filter(({ group }) => group === program)
+    if (this.#phase !== 'running') return []
+    const found = members.find(({ pid }) => Math.abs(pid) === program)
+    return found ? [{ ...found, pid: Math.abs(found.pid) }] : []
+  }
+
+  #send(signal: NodeJS.Signals, targets: readonly TreeMember[]): void {
+    for (const { pid } of targets) sendSignal(pid, signal)
+    if (isStopSignal(signal)) this.#warnOfRefusals(targets)
+  }
+
+  #warnOfRefusals(targets: readonly TreeMember[]): void {
     const refusing = targets.filter(({ pid }) => sendSignal(pid, 0) === 'refused')
     if (refusing.length === 0 || this.unstoppable !== undefined) return
     this.unstoppable = namesOf(refusing)
@@ -179,54 +179,54 @@ export class SupervisedProgram {
     warn(`cannot stop ${this.unstoppable}: permission denied; ${advice}`)
   }
 
+  #killAfter(delayMs: number): void {
+    const cancel = MONOTONIC_CLOCK.at(MONOTONIC_CLOCK.nowMs() + delayMs, () => void this.#kill())
+    onAbort(this.#closed.signal, cancel)
+  }
+
+  async #kill(): Promise<void> {
+    while (!this.#closed.signal.aborted) {
+      this.#warnOfRefusals(this.#tree?.kill() ?? [])
+      await sleep(POLL_MS.longest, this.#closed.signal)
+    }
+  }
+
+  #killOnWindows(): void {
+    if (this.#phase !== 'running') return
+    spawnSync('taskkill', ['/pid', String(this.#tree?.program), '/t', '/f'], { stdio: 'ignore' })
+  }
+
+  /** A command that was started with `&` gets Ctrl-Z after `fg`, and then stops renewing. */
   readonly #suspend = (): void => {
-    const tree = this.#program?.tree
-    this.#mustSuspend = tree === undefined
-    if (tree === undefined) return
-    // Send SIGSTOP, not SIGTSTP. The program's group is orphaned (it has no parent in its own
-    // session), and the kernel discards SIGTSTP for such a group.
-    tree.signal('SIGSTOP')
-    // The leader must stay awake, so that it can kill the program if we are killed.
-    sendSignal(tree.leader, 'SIGCONT')
+    // The kernel discards SIGTSTP for a group that has no parent in its own session.
+    this.#send('SIGSTOP', this.#running())
     process.off('SIGTSTP', this.#suspend)
     // Without a listener, this call returns only when the shell continues us.
     process.kill(process.pid, 'SIGTSTP')
     process.on('SIGTSTP', this.#suspend)
     this.#options.beforeResume?.()
-    tree.signal('SIGCONT')
+    this.#send('SIGCONT', this.#running())
   }
 
-  /**
-   * A wrapper such as `npm start` or `sh -c` exits on a stop signal without forwarding it. Its
-   * children then get SIGTERM from us, unless a stop signal has reached them already. A program
-   * that exits with 0 is no such wrapper, and may leave processes behind on purpose.
-   */
-  async #cleanUpAfterWrapper({ code }: ProgramExit): Promise<void> {
-    if (this.#stops.size === 0 || code === 0 || this.#program?.tree === undefined) return
-    const wereSpared = ![...this.#stops.values()].includes(true)
-    if (wereSpared) this.#stopAll('SIGTERM')
-    // We do not wait after SIGINT, because a shell's background jobs ignore that signal.
-    else if (!this.#stops.get(constants.signals.SIGTERM)) return
-    // Do not wait for a process that already ignored SIGTERM before the first stop signal, because
-    // it will never exit. One that began to ignore it later is probably shutting down.
-    const willExit = ({ pid, group, ignoresSigterm }: TreeMember): boolean =>
-      (wereSpared || this.#groups().includes(group)) &&
-      (!ignoresSigterm || this.#responsive?.has(pid) === true) &&
-      sendSignal(pid, 0) === 'sent'
-    await this.#waitWhile((member) => !this.#inbox.hurry.aborted && willExit(member))
+  async #cleanUp(): Promise<void> {
+    this.#phase = 'cleaning up'
+    const spared = this.#running().filter(({ pid }) => !this.#stopping?.has(pid))
+    this.#send('SIGTERM', spared)
+    this.#killAfter(STOP_LIMIT_MS)
+    await this.#waitForChildren('; another signal kills them')
   }
 
-  async #waitWhile(isAwaited: (member: TreeMember) => boolean): Promise<void> {
-    const tree = this.#program?.tree
-    for (let pauseMs = POLL_MS.first; tree?.running().some(isAwaited); pauseMs *= 2) {
-      if (pauseMs === POLL_MS.longest) warn("waiting for the program's children to exit")
+  async #waitForChildren(advice = ''): Promise<void> {
+    for (let pauseMs = POLL_MS.first; this.#running().length > 0; pauseMs *= 2) {
+      if (this.wasTerminated) this.#warnOfRefusals(this.#running())
+      if (pauseMs === POLL_MS.longest) warn(`waiting for the program's children to exit${advice}`)
       await sleep(Math.min(pauseMs, POLL_MS.longest))
     }
   }
 }
 
 /** Returns a list such as `process 12 (sudo), process 13 (tar)`. */
-function namesOf(targets: readonly Target[]): string {
+function namesOf(targets: readonly TreeMember[]): string {
   const names = targets.map(({ pid, name }) => `process ${Math.abs(pid)} (${visibleName(name)})`)
   const unnamed = names.splice(NAMED_PROCESSES).length
   return names.join(', ') + (unnamed > 0 ? ` and ${unnamed} more` : '')

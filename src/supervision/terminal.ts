@@ -1,14 +1,14 @@
-/** Finds out whether a program that shares our session could prompt on /dev/tty. */
+/** Decides whether a program shares our terminal. */
 
-import { closeSync, constants, openSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { findProcess } from './process-table.ts'
 
-/** Whether this process has a controlling terminal, even if its input and output are redirected. */
-export function hasTerminal(): boolean {
-  try {
-    // Opening a serial line could block.
-    closeSync(openSync('/dev/tty', constants.O_RDONLY | constants.O_NONBLOCK))
-    return true
-  } catch {
-    return false
-  }
+/** Whether Ctrl-C would reach this process, even if its input and output are redirected. */
+export function isInForeground(): boolean {
+  // On Windows, a detached program would lose the console.
+  if (process.platform === 'win32') return true
+  const self = findProcess(process.pid)
+  if (self !== undefined) return self.isInForeground
+  const words = ['-o', 'stat=', '-p', String(process.pid)]
+  return String(spawnSync('/bin/ps', words).stdout).includes('+')
 }

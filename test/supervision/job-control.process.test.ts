@@ -1,4 +1,4 @@
-/** A job behaves under `lock` and `service run` as it does under `flock`. */
+/** Without a terminal, a job runs under `lock` and `service run` as it does under systemd. */
 
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,10 +16,10 @@ import {
   suiteName,
 } from '../support/programs/programs.ts'
 import { asSudoer, SUDO_NEEDS } from '../support/programs/sudo.ts'
-import { isRunning, pidOf } from './support.ts'
+import { isRunning, pidOf, withDescendants } from './support.ts'
 
 const COMMANDS = ['lock', 'lock --stop-on-loss', 'service run'] as const
-const NEEDS = ['perl', 'flock', 'setsid'].map(findProgram)
+const NEEDS = [findProgram('setsid')]
 const bed = new TestBed()
 const launcher = installLauncher(bed.temporaryDirectory())
 let server: RunningServer
@@ -52,14 +52,16 @@ async function outcomeOf(child: Child): Promise<[number | null, string]> {
 
 describe.skipIf(isMissing(...NEEDS))(suiteName('a job', ...NEEDS), () => {
   describe.each(COMMANDS)('under %s', (command) => {
-    test.each([
-      ['starts a process group', 5, ['perl', '-e', 'setpgrp or die; print "ran"; exit 5']],
-      ['starts a session', 6, ['setsid', 'sh', '-c', 'echo ran; exit 6']],
-      ['dies of a real-time signal', 163, ['sh', '-c', 'echo ran; kill -35 $$']],
-    ])('ends as under flock if it %s', async (_, code, program) => {
-      const expected = await outcomeOf(start(['flock', 'file', ...program]))
-      expect(expected).toEqual([code, expect.stringContaining('ran')])
-      expect(await outcomeOf(startJob(command, ...program))).toEqual(expected)
+    test('leads its session, so that it can signal its own group', async () => {
+      const job = 'trap "exit 5" TERM; kill -- -$$'
+      const leads = 'echo $(($(ps -o sid= -p $$) - $$)); '
+      const holder = startJob(command, 'bash', '-c', leads + job)
+      expect(await outcomeOf(holder)).toEqual([5, '0\n'])
+    })
+
+    test('reads a pipe', async () => {
+      const holder = start([...serverCommand(), ...wordsOf(command), 'cat'], { stdin: 'input' })
+      expect(await outcomeOf(holder)).toEqual([0, 'input'])
     })
 
     test('survives a hang-up after nohup, as does the command', async () => {
@@ -87,7 +89,7 @@ describe.skipIf(isMissing(...NEEDS))(suiteName('a job', ...NEEDS), () => {
     expect(holder.stderr).toMatch(error)
   })
 
-  test('inherits no file of the command or of its session leader', async () => {
+  test('inherits no file of the command or of its helpers', async () => {
     const job = ['sh', '-c', 'ls /proc/$$/fd; true']
     const alone = await outcomeOf(start(job))
     expect(alone).toEqual([0, expect.stringMatching(/^0\n1\n/)])
@@ -118,13 +120,6 @@ describe.skipIf(isMissing(...NEEDS))(suiteName('a job', ...NEEDS), () => {
     expect((await startJob('service run', 'sh', '-c', job).waitForExit()).code).toBe(9)
   })
 
-  test('does not outlive its session leader', async () => {
-    const holder = startJob('service run', 'sh', '-c', 'echo leader $PPID; exec sleep 1000')
-    await holder.waitForOutput(/is listed/)
-    process.kill(await pidOf(holder, 'leader'), 'SIGKILL')
-    expect((await holder.waitForExit()).code).toBe(137)
-  })
-
   test.each([
     ['keeps', 0],
     ['loses', 143],
@@ -136,22 +131,28 @@ describe.skipIf(isMissing(...NEEDS))(suiteName('a job', ...NEEDS), () => {
     expect(isRunning(helper)).toBe(code === 0)
   })
 
-  test('does not delay the command if it ignores SIGTERM behind a wrapper', async () => {
+  test('dies at a further signal if it ignores SIGTERM behind a wrapper', async () => {
     const job = `sh -c 'trap "" TERM; echo job $$; exec sleep 1000 >&- 2>&-'; true`
-    const holder = startJob('service run', 'sh', '-c', job)
+    const holder = startJob('lock', 'sh', '-c', job)
     const pid = await pidOf(holder, 'job')
-    expect((await holder.stop()).code).toBe(143)
+    holder.signal('SIGTERM')
+    await holder.waitForOutput(/waiting for the program's children to exit; another signal/)
     expect(isRunning(pid)).toBe(true)
+    holder.signal('SIGINT')
+    expect([(await holder.waitForExit()).code, isRunning(pid)]).toEqual([143, false])
   })
-})
 
-test('watch fails if a real-time signal kills its program', async () => {
-  const db = await open({ endpoints: server.clientUrl })
-  await db.put('watched', 'a')
-  const watch = ['watch', `--endpoints=${server.endpoint}`, '--rev=1', 'watched', '--']
-  const watcher = start([...serverCommand(), ...watch, 'sh', '-c', 'kill -35 $$'])
-  await watcher.waitForOutput(/sh exited with code 163/)
-  expect((await watcher.waitForExit()).code).toBe(1)
+  test('takes at most 25 MiB of ours beside it', async () => {
+    // The first run fills the cache of compiled code.
+    await startJob('service run', 'true').waitForExit()
+    const holder = startJob('service run', 'sh', '-c', 'echo job $$; exec sleep 1000')
+    const pid = await pidOf(holder, 'job')
+    await holder.waitForOutput(/is listed/)
+    const sizes = withDescendants(holder.pid)
+      .filter((one) => one !== pid)
+      .map((one) => /Private_Dirty: +(\d+)/.exec(readFileSync(`/proc/${one}/smaps_rollup`, 'utf8')))
+    expect(sizes.reduce((sum, size) => sum + Number(size?.[1]), 0)).toBeLessThan(25 * 1024)
+  })
 })
 
 const UNSHARE = [AS_ROOT, findProgram('unshare')]
@@ -162,27 +163,34 @@ describe.skipIf(isMissing(...UNSHARE))(suiteName('as process 1', ...UNSHARE), ()
     ["the outer namespace's /proc", []],
   ])('with %s, the command waits for an orphan, but not for its zombie', async (_, flags) => {
     const cwd = bed.temporaryDirectory()
-    const job = '(until [ -e go ]; do sleep 0.05; done; echo finished) & kill -35 $$'
+    const job = '(until [ -e go ]; do sleep 0.05; done; echo finished) & kill -USR1 $$'
     const lock = [...serverCommand(), ...wordsOf('lock --stop-on-loss'), 'sh', '-c', job]
     const holder = start(['unshare', '--pid', '--kill-child', ...flags, ...lock], { cwd })
     await holder.waitForOutput(/waiting for the program's children/)
     writeFileSync(join(cwd, 'go'), '')
-    expect(await outcomeOf(holder)).toEqual([163, 'finished\n'])
+    expect(await outcomeOf(holder)).toEqual([138, 'finished\n'])
   })
 })
 
 describe.skipIf(isMissing(...UNSHARE))(suiteName('without /proc, as on macOS', ...UNSHARE), () => {
-  test.each([
-    ['in the group of its leader', []],
-    ['in its own group', ['setsid']],
-  ])('SIGTERM stops a job and its child %s', async (_, prefix) => {
-    const hide = ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs none /proc && exec "$@"', 'sh']
-    const job = [...prefix, 'sh', '-c', 'sleep 1000 & echo child $!; wait']
-    const holder = start([...hide, ...serverCommand(), ...wordsOf('lock --stop-on-loss'), ...job])
-    const child = await pidOf(holder, 'child')
-    expect((await holder.stop()).code).toBe(143)
-    expect(isRunning(child)).toBe(false)
-  })
+  test.each(['lock', 'lock --stop-on-loss'])(
+    'SIGTERM to %s stops a job and its child',
+    async (command) => {
+      const hide = [
+        'unshare',
+        '--mount',
+        'sh',
+        '-c',
+        'mount -t tmpfs none /proc && exec "$@"',
+        'sh',
+      ]
+      const job = ['sh', '-c', 'sleep 1000 & echo child $!; wait']
+      const holder = start([...hide, ...serverCommand(), ...wordsOf(command), ...job])
+      const child = await pidOf(holder, 'child')
+      expect((await holder.stop()).code).toBe(143)
+      expect(isRunning(child)).toBe(false)
+    },
+  )
 })
 
 describe.skipIf(isMissing(...SUDO_NEEDS))(suiteName('with sudo', ...SUDO_NEEDS), () => {
@@ -218,11 +226,11 @@ describe.skipIf(isMissing(...SUDO_NEEDS))(suiteName('with sudo', ...SUDO_NEEDS),
     const hide = 'mount -t proc -o hidepid=2 proc /proc && exec "$@"'
     const machine = ['unshare', '--mount', 'sh', '-c', hide, 'sh']
     const { holder, step } = await loseLock([], ['sudo'], machine)
-    await holder.waitForOutput(/^Error: lost /m)
+    await holder.waitForOutput(/cannot stop /)
     expect(isRunning(step)).toBe(true)
     process.kill(step, 'SIGKILL')
     expect((await holder.waitForExit()).code).toBe(1)
-    expect(holder.stderr).toContain('/proc hides any processes that it started as another user')
+    expect(holder.stderr).toContain('may have run without the lock')
     expect(holder.stderr).not.toContain('was stopped')
   })
 

@@ -1,13 +1,10 @@
 /** `lock` with a program, with Quorate and with a real etcd. */
 
-import childProcess from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
-import { syncBuiltinESMExports } from 'node:module'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { MONOTONIC_CLOCK } from '../../src/client/locks/alarm-clock.ts'
-import { findProcess } from '../../src/supervision/process-table.ts'
 import { keysOf, open, take, ttl, untilQueued } from '../client/library/support.ts'
 import { ManualAlarmClock } from '../client/locks/manual-clock.ts'
 import { PATIENT_FLAGS } from '../support/patience.ts'
@@ -35,13 +32,13 @@ const SERVERS = [
 ]
 
 /**
- * Has children that survive SIGTERM: one in its group, one in another, and one in a new session.
- * Each logs its ID and the signal to the file in $0.
+ * Has children that survive SIGTERM: an orphan in its group, one in another group, and one in a new
+ * session. Each logs its ID and the signal to the file in $0.
  */
 const STUBBORN_JOB = `
   exec >>"$0" 2>/dev/null
   child='trap "echo TERM $$" TERM; echo pid $$; while :; do sleep 10 & wait; done'
-  sh -c "$child" & timeout 1000 sh -c "$child" & setsid sh -c "$child" &
+  (sh -c "$child" &); timeout 1000 sh -c "$child" & setsid sh -c "$child" &
   wait`
 
 function stubbornJob() {
@@ -61,22 +58,8 @@ function manualClock(): ManualAlarmClock {
   const clock = new ManualAlarmClock()
   vi.spyOn(MONOTONIC_CLOCK, 'nowMs').mockImplementation(() => clock.nowMs())
   vi.spyOn(MONOTONIC_CLOCK, 'at').mockImplementation((timeMs, ring) => clock.at(timeMs, ring))
-  useBuiltLeader()
+  onTestFinished(() => void vi.restoreAllMocks())
   return clock
-}
-
-/** A command in this process runs from the sources, and only the build has a session leader. */
-function useBuiltLeader(): void {
-  const { spawn } = childProcess
-  const built = (word: string): string => word.replace('/src/supervision/', '/dist/server/')
-  vi.spyOn(childProcess, 'spawn').mockImplementation((file, words, options) =>
-    spawn(file, words.map(built), options),
-  )
-  syncBuiltinESMExports()
-  onTestFinished(() => {
-    vi.restoreAllMocks()
-    syncBuiltinESMExports()
-  })
 }
 
 for (const { name, needs, start } of SERVERS) {
@@ -102,7 +85,6 @@ for (const { name, needs, start } of SERVERS) {
     })
 
     test('--wait takes a lock that is free, or that is released in time', async () => {
-      useBuiltLeader()
       const db = await open({ endpoints })
       expect((await run('/free', '--wait=0', '--', 'sh', '-c', 'exit 7')).code).toBe(7)
       const held = await take(db, '/free')
@@ -112,6 +94,73 @@ for (const { name, needs, start } of SERVERS) {
       expect((await db.get(own))?.value).toBe(`${hostname()}:${process.pid}`)
       await held.finish()
       expect((await waiting).code).toBe(7)
+    })
+
+    test('--hold-at-least keeps the lock after a failed job, in its place', async () => {
+      const db = await open({ endpoints })
+      const go = join(bed.temporaryDirectory(), 'go')
+      const job = ['sh', '-c', 'until [ -e "$0" ]; do sleep 0.02; done; exit 5', go]
+      const ended = run('/held', '--hold-at-least=1h', '--', ...job)
+      await untilQueued(db, '/held', 1)
+      const [key = ''] = await keysOf(db, '/held/')
+      const { createRevision } = (await db.get(key))!
+      writeFileSync(go, '')
+      expect((await ended).code).toBe(5)
+      const kept = (await db.get(key))!
+      expect(kept.createRevision).toBe(createRevision)
+      const words = ['lease', 'timetolive', kept.lease!.id.toString(16)]
+      const { stdout } = await runInProcess([
+        ...PATIENT_FLAGS,
+        `--endpoints=${endpoints}`,
+        ...words,
+      ])
+      expect(String(stdout)).toMatch(/granted with TTL\(3[456]\d\ds\)/)
+    })
+
+    test.each([
+      ['outlasts that time', '1ms', ['sleep', '0.01']],
+      ['cannot start', '1h', ['no-such-job']],
+    ])('--hold-at-least unlocks after a job that %s', async (_, time, job) => {
+      await run('/unheld', `--hold-at-least=${time}`, '--', ...job)
+      expect(await keysOf(await open({ endpoints }), '/unheld/')).toEqual([])
+    })
+
+    test('--limit admits that many, and then the waiters in their order', async () => {
+      const db = await open({ endpoints })
+      const value = 'other, one of up to 2 holders'
+      const first = await take(db, '/two', { value })
+      expect((await run('/two', '--limit=2', '--wait=0', '--', 'true')).code).toBe(0)
+      await take(db, '/two', { value })
+      expect((await run('/two', '--limit=2', '--wait=0', '--', 'true')).code).toBe(75)
+      const third = take(db, '/two', { value })
+      await untilQueued(db, '/two', 3)
+      const fourth = run('/two', '--limit=2', '--', 'sh', '-c', 'exit 7')
+      await untilQueued(db, '/two', 4)
+      await first.finish()
+      const holder = await third
+      expect(await keysOf(db, '/two/')).toHaveLength(3)
+      await holder.finish()
+      expect((await fourth).code).toBe(7)
+    })
+
+    test.each([
+      ['a, one of up to 2 holders', '3', 'a limit of 2, not 3'],
+      ['a, one of up to 2 holders', '1', 'a limit of 2, not 1'],
+      ['a', '2', 'a limit of 1, not 2'],
+    ])('a holder "%s" refuses --limit %s', async (value, limit, reason) => {
+      const db = await open({ endpoints })
+      const name = `/odd${limit}`
+      const { key } = await take(db, name, { value })
+      const { code, stderr } = await run(name, `--limit=${limit}`, '--', 'true')
+      expect([code, stderr]).toEqual([2, expect.stringContaining(reason)])
+      expect(await keysOf(db, `${name}/`)).toEqual([key])
+    })
+
+    test('--limit does not pass a waiter that knows no limits', async () => {
+      const db = await open({ endpoints })
+      await take(db, '/mixed', { value: 'a, one of up to 5 holders' })
+      await db.put('/mixed/etcdctl', '')
+      expect((await run('/mixed', '--limit=5', '--wait=0', '--', 'true')).code).toBe(75)
     })
 
     test('a job that is cut off is gone, with its children, at 90% of the TTL', async () => {
@@ -143,10 +192,9 @@ for (const { name, needs, start } of SERVERS) {
 
     test('a job that has finished before the loss is noticed is not reported as stopped', async () => {
       const [go, clock] = [join(bed.temporaryDirectory(), 'go'), manualClock()]
-      const job = 'until [ -e "$0" ]; do sleep 0.02; done; exit 5'
-      const listeners = process.listenerCount('SIGWINCH')
+      const job = ': >"$0.runs"; until [ -e "$0" ]; do sleep 0.02; done; exit 5'
       const ended = run('/late', '--stop-on-loss', '--', 'sh', '-c', job, go)
-      await until('the job is supervised', () => process.listenerCount('SIGWINCH') > listeners)
+      await until('the job runs', () => existsSync(`${go}.runs`))
       // The time passes without any alarm, as it does for a command that was frozen.
       vi.spyOn(MONOTONIC_CLOCK, 'nowMs').mockReturnValue(clock.nowMs() + ttl * 1000)
       writeFileSync(go, '')
@@ -221,12 +269,12 @@ describe.skipIf(isMissing(script))(suiteName('on a terminal', script), () => {
     const log = job.words.at(-1)!
     writeFileSync(
       join(folder, 'job'),
-      `echo leader $PPID >/dev/tty || exit\n${STUBBORN_JOB.replace('$0', log)}`,
+      `echo command $PPID >/dev/tty || exit\n${STUBBORN_JOB.replace('$0', log)}`,
     )
     const words = ['lock', name, `--endpoints=${endpoints}`, '--ttl=30', '--', 'sh', 'job']
     const terminal = startInTerminal(words, folder, '| (cat; echo "neighbor" "survived")')
-    const leader = await pidOf(terminal, 'leader')
-    return { terminal, leader, pids: await job.children() }
+    const command = await pidOf(terminal, 'command')
+    return { terminal, command, pids: await job.children() }
   }
 
   test('a job opens /dev/tty, and a loss stops its children but not its neighbor', async () => {
@@ -238,18 +286,28 @@ describe.skipIf(isMissing(script))(suiteName('on a terminal', script), () => {
   })
 
   test("a stop signal that ends a job's shell also ends the shell's child", async () => {
-    const job = 'sleep 1000 & echo child $! leader $PPID; wait'
+    const job = 'sleep 1000 & echo child $! command $PPID; wait'
     const words = ['lock', '/stopped', `--endpoints=${endpoints}`, '--', 'sh', '-c', job]
     const terminal = startInTerminal(words, bed.temporaryDirectory(), '; echo "exit" $?')
     const child = await pidOf(terminal, 'child')
-    process.kill(findProcess(await pidOf(terminal, 'leader'))!.parent, 'SIGTERM')
+    process.kill(await pidOf(terminal, 'command'), 'SIGTERM')
     await terminal.waitForOutput(/exit 143/)
     expect(isRunning(child)).toBe(false)
   })
 
+  test('--stop-on-loss waits for an orphan of the job', async () => {
+    const job = 'trap "" HUP; sleep 1000 & echo orphan $! >/dev/tty'
+    const words = ['lock', '/orphan', `--endpoints=${endpoints}`, '--stop-on-loss', '--']
+    const rest = '; echo "exit" $?'
+    const terminal = startInTerminal([...words, 'sh', '-c', job], bed.temporaryDirectory(), rest)
+    await terminal.waitForOutput(/waiting for the program's children/)
+    process.kill(await pidOf(terminal, 'orphan'), 'SIGKILL')
+    await terminal.waitForOutput(/exit 0/)
+  })
+
   test('a job does not outlive a command that is killed', async () => {
-    const { terminal, leader, pids } = await startJob('/killed')
-    process.kill(findProcess(leader)!.parent, 'SIGKILL')
+    const { terminal, command, pids } = await startJob('/killed')
+    process.kill(command, 'SIGKILL')
     await terminal.waitForOutput(/neighbor survived/)
     await expect.poll(() => pids.filter(isRunning)).toEqual([])
   })
@@ -260,7 +318,10 @@ test('--wait reports an outage as a failure, not as a lock that is taken', async
   expect((await runInProcess([...words, '--dial-timeout=50ms', '--', 'true'])).code).toBe(1)
 })
 
-test('--stop-on-loss is refused without a program', async () => {
-  const { code, stderr } = await runInProcess(['lock', '/l', '--stop-on-loss'])
-  expect([code, stderr]).toEqual([2, expect.stringContaining('needs a program')])
-})
+test.each(['--stop-on-loss', '--hold-at-least=1m'])(
+  '%s is refused without a program',
+  async (flag) => {
+    const { code, stderr } = await runInProcess(['lock', '/l', flag])
+    expect([code, stderr]).toEqual([2, expect.stringContaining('needs a program')])
+  },
+)

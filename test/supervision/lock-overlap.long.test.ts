@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { TcpRelay } from '../support/processes/tcp-relay.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { findEtcd, isMissing, programOf, suiteName } from '../support/programs/programs.ts'
-import { pidOf, startInGroup, startInTerminal, stateOf } from './support.ts'
+import { bringToForeground, pidOf, startInGroup, startInTerminal, stateOf } from './support.ts'
 
 const etcd = findEtcd()
 const bed = new TestBed()
@@ -63,12 +63,13 @@ for (const { name, needs, start } of SERVERS) {
       expect(new Set((await Promise.all(lanes)).flat())).toEqual(new Set(['started']))
     })
 
-    test('a job that has lost its lock during Ctrl-Z does not continue after fg', async () => {
+    test('a background job that has lost its lock during Ctrl-Z does not continue after fg', async () => {
       const folder = bed.temporaryDirectory()
       const job = 'trap "echo continued >>log" CONT TERM; : >log; echo job $$; sleep 60 & wait'
       const lock = ['lock', '/suspended', `--endpoints=${endpoints}`, '--ttl=3']
-      const terminal = startInTerminal([...lock, '--stop-on-loss', '--', 'sh', '-c', job], folder)
+      const terminal = startInTerminal([...lock, '--', 'sh', '-c', job], folder, '&')
       const pid = await pidOf(terminal, 'job')
+      await bringToForeground(terminal, pid)
       terminal.write('\x1a')
       await expect.poll(() => stateOf(pid)).toBe('T')
       await startInGroup([...lock, '--', 'true']).waitForExit()

@@ -1,7 +1,6 @@
 /** The program of `service run` gets each signal once, and a stop signal after it is unlisted. */
 
-import { execFileSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { readlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -9,6 +8,7 @@ import type { Child } from '../support/processes/child-process.ts'
 import { TestBed, type RunningServer } from '../support/processes/test-bed.ts'
 import { findProgram, isMissing, suiteName } from '../support/programs/programs.ts'
 import {
+  bringToForeground,
   isRunning,
   pidOf,
   startInGroup,
@@ -23,7 +23,7 @@ import {
  */
 const PROGRAM = `
   const name = process.argv[2] ?? 'program'
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR2', 'SIGWINCH'])
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR2'])
     process.on(signal, () => console.log(name, 'got', signal))
   process.on('SIGALRM', () => process.exit(7))
   if (name === 'program') {
@@ -183,8 +183,7 @@ test('SIGKILL to the group leaves neither the program nor its child', async () =
 })
 
 test('a process that the program leaves in the background outlives the command', async () => {
-  const line =
-    'echo $PPID; pgrep -P $PPID,$(ps -o ppid= -p $PPID | tr -d " "); sleep 1000 >&- 2>&- & echo child $!'
+  const line = 'pgrep -P $PPID; sleep 1000 >&- 2>&- & echo child $!'
   const command = startInGroup(runWords('--', 'sh', '-c', line))
   const child = await pidOf(command, 'child')
   await command.waitForExit()
@@ -194,27 +193,30 @@ test('a process that the program leaves in the background outlives the command',
 })
 
 describe.skipIf(isMissing(script))(suiteName('on a terminal', script), () => {
-  test('with --drain, the program reads input, and follows Ctrl-Z, fg, a resize and Ctrl-C', async () => {
+  test('in the foreground, the program reads input, and follows Ctrl-Z and fg', async () => {
     const terminal = startInTerminal(runWords('--drain=1h', '--', ...program), folder)
     const { pid, child } = await ready(terminal)
-    for (const round of ['one', 'two']) {
-      terminal.write('\x1a')
-      await expect.poll(() => [pid, child].map(stateOf)).toEqual(['T', 'T'])
-      terminal.write('fg\n')
-      await expect.poll(() => [pid, child].map(stateOf)).not.toContain('T')
-      terminal.write(`${round}\n`)
-      await terminal.waitForOutput(new RegExp(`read ${round}`))
-    }
-    execFileSync('stty', ['-F', `/proc/${pid}/fd/1`, 'cols', '123'])
-    await terminal.waitForOutput(/program got SIGWINCH/)
-    terminal.write('\x03')
-    await terminal.waitForOutput(/draining/)
-    expect(signalsOf(terminal)).toEqual(['SIGWINCH'])
-    await repeat(terminal, () => terminal.write('\x03'))
-    await expect.poll(() => signalsOf(terminal)).toEqual(['SIGWINCH', 'SIGINT'])
+    terminal.write('\x1a')
+    await expect.poll(() => [pid, child].map(stateOf)).toEqual(['T', 'T'])
+    await bringToForeground(terminal, pid)
+    terminal.write('one\n')
+    await terminal.waitForOutput(/read one/)
   })
 
-  test('without --drain, the program opens /dev/tty and gets Ctrl-C once', async () => {
+  test('in the background, the program gets no keys, but Ctrl-Z and Ctrl-C after fg', async () => {
+    const terminal = startInTerminal(runWords('--', ...program), folder, '&')
+    const { pid, child } = await ready(terminal)
+    expect(readlinkSync(`/proc/${pid}/fd/0`)).toBe('/dev/null')
+    await bringToForeground(terminal, pid)
+    terminal.write('\x1a')
+    await expect.poll(() => [pid, child].map(stateOf)).toEqual(['T', 'T'])
+    await bringToForeground(terminal, pid)
+    await expect.poll(() => [pid, child].map(stateOf)).not.toContain('T')
+    terminal.write('\x03')
+    await terminal.waitForOutput(/program got SIGINT/)
+  })
+
+  test('in the foreground, the program opens /dev/tty and gets Ctrl-C once', async () => {
     const prompt = ['sh', '-c', 'echo command $PPID >/dev/tty && exec "$@"', 'sh', ...program]
     const terminal = startInTerminal(runWords('--', ...prompt), folder)
     await ready(terminal)

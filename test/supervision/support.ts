@@ -3,9 +3,11 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { onTestFinished } from 'vitest'
+import { findProcess } from '../../src/supervision/process-table.ts'
 import { PATIENT_TIMEOUTS } from '../support/patience.ts'
 import { Child } from '../support/processes/child-process.ts'
 import { serverCommand } from '../support/programs/programs.ts'
+import { until } from '../support/until.ts'
 
 /** Starts a command as the leader of a process group, so that a test can signal the group. */
 export function startInGroup(words: readonly string[]): Child {
@@ -58,4 +60,11 @@ export function startInTerminal(words: readonly string[], cwd: string, rest = ''
     if (terminal.running) spawnSync('kill', ['-KILL', ...withDescendants(terminal.pid).map(String)])
   })
   return terminal
+}
+
+/** Types `fg` for the command that runs `program`. */
+export async function bringToForeground(terminal: Child, program: number): Promise<void> {
+  const command = findProcess(program)!.parent
+  terminal.write('fg\n')
+  await until('the command is in the foreground', () => findProcess(command)!.isInForeground)
 }

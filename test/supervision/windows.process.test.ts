@@ -8,11 +8,19 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { MONOTONIC_CLOCK } from '../../src/client/locks/alarm-clock.ts'
 import { SupervisedProgram } from '../../src/supervision/supervised-program.ts'
 
+/** Linux has no such process, so /proc shows as little as on Windows. */
+const PID = 2 ** 23
+
 async function start() {
-  const child = Object.assign(new EventEmitter(), { pid: 42 })
+  const child = Object.assign(new EventEmitter(), { pid: PID })
   const spawn = vi.spyOn(childProcess, 'spawn').mockReturnValue(child as never)
   const spawnSync = vi.spyOn(childProcess, 'spawnSync').mockReturnValue({} as never)
-  const kill = vi.spyOn(process, 'kill').mockReturnValue(true)
+  const kill = vi.fn()
+  vi.spyOn(process, 'kill').mockImplementation((pid, signal) => {
+    if (pid < 0) throw new Error('Windows has no process groups')
+    if (signal !== 0) kill(pid, signal)
+    return true
+  })
   syncBuiltinESMExports()
   onTestFinished(() => {
     vi.restoreAllMocks()
@@ -35,7 +43,7 @@ async function start() {
 test('the program shares the console, and nothing else is started', async () => {
   const { spawn, listeners } = await start()
   expect(spawn.mock.calls).toEqual([['app', [], expect.not.objectContaining({ detached: true })]])
-  expect(listeners.has('SIGWINCH')).toBe(false)
+  expect(listeners.has('SIGTSTP')).toBe(false)
 })
 
 test('the first Ctrl-C lets the program stop by itself, and the second kills it', async () => {
@@ -51,7 +59,7 @@ test('the first Ctrl-C lets the program stop by itself, and the second kills it'
 test('terminating the program kills its children too', async () => {
   const { program, spawnSync } = await start()
   program.terminate(1000)
-  expect(spawnSync.mock.calls).toMatchObject([['taskkill', ['/pid', '42', '/t', '/f'], {}]])
+  expect(spawnSync.mock.calls).toMatchObject([['taskkill', ['/pid', String(PID), '/t', '/f'], {}]])
 })
 
 // The tests below hold on every platform. They are here because this file controls the time.
@@ -61,7 +69,7 @@ test('a signal that is repeated during the drain is passed on once', async () =>
   send('SIGTERM', 0)
   send('SIGTERM', 1000)
   await nextTurn()
-  expect(kill.mock.calls).toEqual([[42, 'SIGTERM']])
+  expect(kill.mock.calls).toEqual([[PID, 'SIGTERM']])
 })
 
 test.each([

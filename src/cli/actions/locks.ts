@@ -4,14 +4,16 @@ import { hostname } from 'node:os'
 import type { Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
+import { ClientError } from '../../client/client-error.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { Claim, claimParts } from '../../client/locks/claim.ts'
 import { KeptLease } from '../../client/locks/kept-lease.ts'
-import { ownerRequest, queueOwners } from '../../client/locks/wait-queue.ts'
+import { createdAt, ownerRequest, queueOwners, sharedValue } from '../../client/locks/wait-queue.ts'
+import { retrying } from '../../client/retries.ts'
 import { onAbort } from '../../client/signals.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
-import { visibleName } from '../../config/texts.ts'
+import { visible, visibleName } from '../../config/texts.ts'
 import { exitOnSignal } from '../client-command.ts'
 import type { Invocation, OutputFlags } from '../command-spec.ts'
 import { printResponse } from '../formats/report.ts'
@@ -32,6 +34,8 @@ const TAKEN_CODE = 75
 interface LockFlags {
   readonly ttl: number
   readonly wait?: number
+  readonly limit: number
+  readonly holdAtLeast?: number
   readonly stopOnLoss?: boolean
   readonly keepRunningWithoutLock?: boolean
 }
@@ -44,6 +48,8 @@ interface Wanted {
   readonly patience?: AbortSignal | undefined
   /** Runs while the claim is held. Without one, it is held until a signal. */
   readonly program?: readonly string[]
+  /** Counts from when the claim is acquired, and may outlast this command. */
+  readonly holdMs?: number | undefined
   readonly stopsOnLoss?: boolean
   readonly includesChildren?: boolean
 }
@@ -55,20 +61,29 @@ export function lock(
   const {
     ttl,
     wait,
+    limit,
+    holdAtLeast: holdMs,
     stopOnLoss: includesChildren = false,
     keepRunningWithoutLock,
   } = invocation.flags
   if (includesChildren && program.length === 0) {
     throw new UsageError('--stop-on-loss needs a program to stop; add one after --')
   }
+  if (holdMs !== undefined && program.length === 0) {
+    throw new UsageError('--hold-at-least needs a program; add one after --')
+  }
   // Stores host:pid in the key, so that waiters can name the holder. etcdctl stores no value.
-  const isJob = program.length > 0 && (wait !== undefined || includesChildren)
+  const isJob =
+    program.length > 0 && (wait !== undefined || holdMs !== undefined || includesChildren)
+  const holder = `${hostname()}:${process.pid}`
+  const value = limit > 1 ? sharedValue(holder, limit) : holder
   return hold(invocation, {
     name,
     ttl: ttl > 0 ? ttl : DEFAULT_TTL,
-    value: isJob ? bytesOfText(`${hostname()}:${process.pid}`) : undefined,
+    value: isJob || limit > 1 ? bytesOfText(value) : undefined,
     patience: wait === undefined ? undefined : abortAfter(wait),
     program,
+    holdMs,
     stopsOnLoss: program.length > 0 && keepRunningWithoutLock !== true,
     includesChildren,
   })
@@ -123,21 +138,18 @@ async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<nu
     try {
       const acquired = claim.acquire(wanted).catch((error: unknown) => {
         if (lease.signal.aborted) return lost
-        throw error
+        if (!(error instanceof ClientError && error.code === 'ERR_REFUSED')) throw error
+        throw new UsageError(`${wanted.name}: ${error.message}; use the same --limit everywhere`)
       })
       const own = await Promise.race([acquired, interrupted])
       if (own === undefined) throw new Error(`interrupted while waiting for ${wanted.name}`)
       if (own instanceof Error) throw own
-      if (wanted.program?.length && wanted.stopsOnLoss) {
-        const { program, includesChildren = false } = wanted
-        const run = await runUntilLoss(program, variablesOf(own), lease, includesChildren)
-        if (run.kind === 'finished') return run.code
-        // Reported only now, because a write to a full pipe would delay the SIGKILL.
-        throw new Error(`${(await lost).message}; ${run.fate}`)
-      }
       if (wanted.program?.length) {
-        void lost.then(({ message }) => warn(`quorate: ${message}`))
-        return await runProgram(wanted.program, variablesOf(own))
+        const heldUntilMs = parts.clock.nowMs() + (wanted.holdMs ?? 0)
+        const code = await runJob(wanted, variablesOf(own), lease, lost)
+        isDone = true
+        await keepHeld(client, claim, heldUntilMs - parts.clock.nowMs())
+        return code
       }
       printOwner(own, flags)
       const error = await Promise.race([lost, interrupted])
@@ -156,6 +168,36 @@ async function hold(invocation: Invocation<unknown>, wanted: Wanted): Promise<nu
       else await claim.release()
     }
   })
+}
+
+async function runJob(
+  { program = [], stopsOnLoss, includesChildren = false }: Wanted,
+  variables: Record<string, string>,
+  lease: KeptLease,
+  lost: Promise<Error>,
+): Promise<number> {
+  if (!stopsOnLoss) {
+    void lost.then(({ message }) => warn(`quorate: ${message}`))
+    return runProgram(program, variables)
+  }
+  const run = await runUntilLoss(program, variables, lease, includesChildren)
+  if (run.kind === 'finished') return run.code
+  // Reported only now, because a write to a full pipe would delay the SIGKILL.
+  throw new Error(`${(await lost).message}; ${run.fate}`)
+}
+
+/** Moves the key to a lease that nobody renews. It keeps its place, and outlasts the release. */
+async function keepHeld(client: EtcdClient, claim: Claim, durationMs: number): Promise<void> {
+  if (durationMs <= 0) return
+  const { key, token } = claim
+  const move = async (): Promise<void> => {
+    const { id: lease } = await client.lease.leaseGrant({ ttl: Math.ceil(durationMs / 1000) })
+    const put = { case: 'requestPut', value: { key, lease, ignoreValue: true } } as const
+    await client.kv.txn({ compare: [createdAt(key, token)], success: [{ request: put }] })
+  }
+  await retrying(client, move, { signal: claim.lease.signal }).catch((error: unknown) =>
+    warn(`quorate: cannot keep the lock, so the job may run again: ${visible(reasonOf(error))}`),
+  )
 }
 
 /** Rejects during an outage, which a script must not mistake for a job that runs elsewhere. */

@@ -1,7 +1,15 @@
 /** The commands for leases, locks, elections and services. */
 
+import { InvalidArgumentError } from 'commander'
 import type { CommandTable, ValueSpec } from '../command-spec.ts'
-import { parseDecimal, parseDelay, parseInt64, parseLeaseId, parseTtl } from '../value-parsers.ts'
+import {
+  parseDecimal,
+  parseDelay,
+  parseInt64,
+  parseLeaseId,
+  parseTtl,
+  parseWholeNumber,
+} from '../value-parsers.ts'
 import { SERVICE } from './service.ts'
 import { WITH_FIELDS } from './shared.ts'
 
@@ -13,6 +21,15 @@ const LEASE: ValueSpec = {
   help: 'lease ID in hexadecimal',
   kind: 'lease',
   parse: parseLeaseId,
+}
+
+/** Each waiter reads this many keys at every release. */
+const LIMIT_MAX = 1000
+
+function parseLimit(text: string): number {
+  const limit = parseWholeNumber(text)
+  if (limit >= 1 && limit <= LIMIT_MAX) return limit
+  throw new InvalidArgumentError(`It is not between 1 and ${LIMIT_MAX}.`)
 }
 
 export const COORDINATION_COMMANDS: CommandTable = {
@@ -74,6 +91,17 @@ export const COORDINATION_COMMANDS: CommandTable = {
         syntax: '--wait <duration>',
         help: 'exit with 75 if the lock is still taken after this long; 0 tries once (default: no limit)',
         parse: parseDelay,
+      },
+      {
+        syntax: '--hold-at-least <duration>',
+        help: 'if the program exits sooner, exit too, but leave the lock held for this long: 5m',
+        parse: parseDelay,
+      },
+      {
+        syntax: '--limit <count>',
+        help: 'let this many hold the lock at once; all of them must give the same count',
+        parse: parseLimit,
+        default: 1,
       },
       {
         syntax: '--stop-on-loss',

@@ -19,7 +19,7 @@ import { unlessAborted } from '../signals.ts'
 import { MONOTONIC_CLOCK } from './alarm-clock.ts'
 import type { KeptLease, KeptLeaseParts } from './kept-lease.ts'
 import { KeyDeletions } from './key-deletions.ts'
-import { createdAt, ownerRequest, predecessorRequest } from './wait-queue.ts'
+import { createdAt, limitOf, ownerRequest, predecessorRequest, queueRange } from './wait-queue.ts'
 
 const KEY_GONE = 'its key was deleted'
 
@@ -42,6 +42,7 @@ export function claimParts(
 }
 
 export interface AcquireOptions {
+  /** With a `sharedValue`, the oldest keys hold the lock together, up to its limit. */
   readonly value?: Uint8Array | undefined
   /** Ends the wait when it aborts. A free lock is still taken. */
   readonly patience?: AbortSignal | undefined
@@ -52,8 +53,8 @@ interface Position {
   readonly revision: number
   /** The response to a read of the claim's key. */
   readonly own: pb.RangeResponse
-  /** The key of an older claim, or undefined if this one is the owner. */
-  readonly ahead: Key | undefined
+  /** Some older claims. It is empty only if this one is the oldest. */
+  readonly ahead: readonly KeyValue[]
 }
 
 export class Claim {
@@ -62,9 +63,10 @@ export class Claim {
   readonly #parts: ClaimParts
   readonly #name: Key
   #token = 0
+  #limit = 1
 
-  constructor(parts: ClaimParts, name: Key, lease: KeptLease) {
-    this.key = `${name}/${lease.id.toString(16)}` as Key
+  constructor(parts: ClaimParts, name: Key, lease: KeptLease, suffix = '') {
+    this.key = `${name}/${lease.id.toString(16)}${suffix}` as Key
     this.lease = lease
     this.#parts = parts
     this.#name = name
@@ -90,9 +92,10 @@ export class Claim {
    */
   async acquire({ value, patience }: AcquireOptions): Promise<pb.RangeResponse> {
     const { onBreak } = this.#parts
+    this.#limit = value ? limitOf({ value }) : 1
     let position = await this.#persist(() => this.#join(value), onBreak, patience)
     void this.#monitor(position.revision)
-    if (position.ahead !== undefined) {
+    if (!this.#holdsAt(position)) {
       patience?.throwIfAborted()
       const turn = this.#persist(() => this.#awaitTurn(), onBreak)
       position = await unlessAborted(turn, patience)
@@ -127,18 +130,35 @@ export class Claim {
     const request = { compare: [createdAt(key, 0)], success: [put, ...reads], failure: reads }
     const position = this.#positionIn(await this.#txn(request))
     this.#token = firstOf(position.own)?.createRevision ?? 0
-    return position
+    const [owner] = position.ahead
+    if (owner === undefined) return position
+    if (limitOf(owner) !== this.#limit) {
+      const reason = `the lock is in use with a limit of ${limitOf(owner)}, not ${this.#limit}`
+      throw new ClientError('ERR_REFUSED', reason)
+    }
+    return this.#limit === 1 ? position : this.#readPosition()
   }
 
-  /** Watches only the predecessor, so that a release wakes one waiter. */
+  /** Without a limit, it watches only the predecessor, so that a release wakes one waiter. */
   async #awaitTurn(): Promise<Position> {
-    const reads = [read({ key: this.key }), read(predecessorRequest(this.#name, this.#token))]
-    const request = { compare: [createdAt(this.key, this.#token)], success: reads }
     for (;;) {
-      const position = this.#positionIn(await this.#txn(request))
-      if (position.ahead === undefined) return position
-      await this.#parts.deletions.next(position.ahead, position.revision, this.lease.signal)
+      const position = await this.#readPosition()
+      const [nearest] = position.ahead
+      if (nearest === undefined || this.#holdsAt(position)) return position
+      const keys = this.#limit === 1 ? { key: nearest.key } : queueRange(this.#name)
+      await this.#parts.deletions.next(keys, position.revision, this.lease.signal)
     }
+  }
+
+  async #readPosition(): Promise<Position> {
+    const { key, token } = this
+    const success = [read({ key }), read(predecessorRequest(this.#name, token, this.#limit))]
+    return this.#positionIn(await this.#txn({ compare: [createdAt(key, token)], success }))
+  }
+
+  /** etcd's own clients know no limit, so such a client in the queue must get the lock alone. */
+  #holdsAt({ ahead }: Position): boolean {
+    return ahead.length < this.#limit && ahead.every((one) => limitOf(one) === this.#limit)
   }
 
   /** Gives the claim up when somebody deletes its key or revokes its lease. */
@@ -146,7 +166,7 @@ export class Claim {
     try {
       await this.#persist(async (failures) => {
         const revision = failures === 0 ? joinedRevision : await this.#readOwnKey()
-        await this.#parts.deletions.next(this.key, revision, this.lease.signal)
+        await this.#parts.deletions.next({ key: this.key }, revision, this.lease.signal)
       })
       this.lease.distrust(KEY_GONE)
     } catch (error) {
@@ -167,8 +187,7 @@ export class Claim {
       response?.case === 'responseRange' ? [response.value] : [],
     )
     if (own === undefined || other === undefined) throw this.#lose(KEY_GONE)
-    const otherKey = firstOf(other)?.key
-    const ahead = otherKey === this.key ? undefined : otherKey
+    const ahead = other.kvs.map(decodeKeyValue).filter(({ key }) => key !== this.key)
     return { revision: header?.revision ?? 0, own: { ...own, header }, ahead }
   }
 

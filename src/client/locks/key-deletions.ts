@@ -37,10 +37,14 @@ export class KeyDeletions {
   }
 
   /**
-   * Resolves when `key` is deleted after `revision`. If it rejects, a deletion may have been
-   * missed, so read the key before you wait again.
+   * Resolves when one of the keys is deleted after `revision`. If it rejects, a deletion may have
+   * been missed, so read the key before you wait again.
    */
-  async next(key: Key, revision: number, signal: AbortSignal): Promise<void> {
+  async next(
+    keys: { key: Key; rangeEnd?: Key },
+    revision: number,
+    signal: AbortSignal,
+  ): Promise<void> {
     signal.throwIfAborted()
     const stream = (this.#stream ??= this.#open())
     const watchId = ++this.#lastId
@@ -49,7 +53,7 @@ export class KeyDeletions {
     })
     // Unlike a resumed watch, it starts at the next revision: etcd serves the past only every 100
     // ms.
-    const watch = { key, watchId, startRevision: revision + 1, filters: ONLY_DELETIONS }
+    const watch = { ...keys, watchId, startRevision: revision + 1, filters: ONLY_DELETIONS }
     send(stream, { case: 'createRequest', value: watch })
     try {
       await unlessAborted(deleted, signal)

@@ -15,7 +15,7 @@ import { cancellationOf, watchAndResume, type ResumeOptions } from '../watch.ts'
 const { ASCEND, DESCEND } = pb.RangeRequest_SortOrder
 const { CREATE } = pb.RangeRequest_SortTarget
 
-function queueRange(name: Key): WireRange {
+export function queueRange(name: Key): WireRange {
   return wirePrefix(`${name}/` as Key)
 }
 
@@ -24,9 +24,23 @@ export function ownerRequest(name: Key): pb.RangeRequestInput {
   return { ...queueRange(name), sortTarget: CREATE, sortOrder: ASCEND, limit: 1 }
 }
 
-/** Reads the key just ahead of the one that was created at `revision`. */
-export function predecessorRequest(name: Key, revision: number): pb.RangeRequestInput {
-  return { ...ownerRequest(name), sortOrder: DESCEND, maxCreateRevision: revision - 1 }
+/** Reads up to `limit` keys just ahead of the one that was created at `revision`. */
+export function predecessorRequest(
+  name: Key,
+  revision: number,
+  limit: number,
+): pb.RangeRequestInput {
+  return { ...ownerRequest(name), sortOrder: DESCEND, maxCreateRevision: revision - 1, limit }
+}
+
+/** The value of a key that shares its lock with up to `limit - 1` others. */
+export function sharedValue(holder: string, limit: number): string {
+  return `${holder}, one of up to ${limit} holders`
+}
+
+/** Returns how many holders a key allows. Any value but a `sharedValue` allows one. */
+export function limitOf({ value }: Pick<KeyValue, 'value'>): number {
+  return Number(/, one of up to (\d+) holders$/.exec(Buffer.from(value).toString())?.[1] ?? 1)
 }
 
 /** Holds if the key was created at `revision`, or if it is absent and `revision` is 0. */
