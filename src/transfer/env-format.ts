@@ -1,6 +1,7 @@
 /**
- * `.env` files. Variables are not expanded. The usual libraries skip a broken line without a word,
- * keep the last of two equal names, and cut a password at `#`, so this module has its own reader.
+ * `.env` files, and their form for shells. Variables are not expanded. The usual libraries skip a
+ * broken line without a word, keep the last of two equal names, and cut a password at `#`, so this
+ * module has its own reader.
  */
 
 import {
@@ -8,6 +9,7 @@ import {
   cannotHold,
   FileError,
   FileKeys,
+  nameOf,
   textsOf,
   type FileEntry,
 } from './file-keys.ts'
@@ -19,6 +21,12 @@ const NAME = /^[\p{L}\p{N}_.-]+$/u
 const ASSIGNMENT = /^\s*(?:export\s+)?([^\s=]+)\s*=(\s*)/
 const COMMENT = /^\s*(?:#|$)/
 const UNQUOTED = /^[\w@%+=:,./-]*$/
+const SHELL_NAME = /^[A-Za-z_]\w*$/
+/**
+ * Matches the values that no quotes protect in shells, Node and dotenv alike: those with a carriage
+ * return or a final backslash, and those with `'` and a character that is special inside `"`.
+ */
+const DISPUTED = /\r|\\$|^(?=[^']*')[^"\\$`]*["\\$`]/
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' }
 
 export function readEnv(text: string): FileKeys {
@@ -53,12 +61,35 @@ export function readEnv(text: string): FileKeys {
 
 export function writeEnv(entries: readonly FileEntry[]): string {
   const lines = entries.map((entry) => {
-    const [name, text] = textsOf(entry, '.env')
-    if (!NAME.test(name)) throw cannotHold('.env', entry.key, "it is not a variable's name")
-    if (text.includes('\0')) throw cannotHold('.env', entry.key, 'its value has a zero byte')
-    return `${name}=${quoted(text)}\n`
+    const [name, text] = variableOf(entry, '.env', NAME)
+    if (DISPUTED.test(text)) {
+      throw new FileError(
+        `.env cannot hold the value of ${nameOf(entry.key)}, because its readers disagree about escapes; use --format shell for a shell, or "quorate run" to set variables`,
+      )
+    }
+    return `${name}=${UNQUOTED.test(text) ? text : text.includes("'") ? `"${text}"` : `'${text}'`}\n`
   })
   return lines.join('')
+}
+
+export function writeShell(entries: readonly FileEntry[]): string {
+  const lines = entries.map((entry) => {
+    const [name, text] = variableOf(entry, 'a shell', SHELL_NAME)
+    return `export ${name}=${shellQuoted(text)}\n`
+  })
+  return lines.join('')
+}
+
+/** Returns one word of a POSIX shell. */
+export function shellQuoted(text: string): string {
+  return `'${text.replaceAll("'", String.raw`'\''`)}'`
+}
+
+function variableOf(entry: FileEntry, format: string, names: RegExp): [name: string, text: string] {
+  const [name, text] = textsOf(entry, format)
+  if (!names.test(name)) throw cannotHold(format, entry.key, "it is not a variable's name")
+  if (text.includes('\0')) throw cannotHold(format, entry.key, 'its value has a zero byte')
+  return [name, text]
 }
 
 function closingQuote(text: string, open: number, line: number): number {
@@ -68,11 +99,4 @@ function closingQuote(text: string, open: number, line: number): number {
     if (text[at] === '\\' && quote === '"') at++
   }
   throw new FileError('the quote is not closed', line)
-}
-
-/** Prefers single quotes, which shells and libraries all read in the same way. */
-function quoted(text: string): string {
-  if (UNQUOTED.test(text)) return text
-  if (!/['\r]/.test(text)) return `'${text}'`
-  return `"${text.replace(/["\\$`]/g, '\\$&').replaceAll('\r', '\\r')}"`
 }

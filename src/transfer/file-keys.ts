@@ -44,8 +44,6 @@ export class FileKeys {
   readonly leased: Bytes[] = []
   /** The part of `leased` that only looks so, and may be data. */
   readonly doubtful: Bytes[] = []
-  /** The names of empty maps, which give no key. */
-  readonly emptyMaps: Bytes[] = []
   /** The first places at which the keys may not be what the author meant. */
   readonly warnings: string[] = []
   readonly entries: FileEntry[] = []
@@ -62,12 +60,6 @@ export class FileKeys {
 
   has(key: Bytes): boolean {
     return this.#lines.has(key)
-  }
-
-  addEmptyMap(name: Bytes): void {
-    this.#bytes += name.length
-    if (this.#bytes > BYTES_MAX) throw tooLarge()
-    this.emptyMaps.push(name)
   }
 
   warn(warning: string): void {

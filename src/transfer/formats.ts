@@ -18,7 +18,7 @@ import {
 import { textOfFile } from './file-text.ts'
 import { readJson } from './json-format.ts'
 import { readProperties, writeProperties } from './properties-format.ts'
-import { nestedJson } from './value-tree.ts'
+import { EMPTY_MAP, nestedJson } from './value-tree.ts'
 import { readYaml, writeYaml } from './yaml-format.ts'
 
 const FORMATS = {
@@ -55,7 +55,8 @@ export function writeKeys(
 ): Uint8Array<ArrayBuffer> {
   const file = new TextEncoder().encode(FORMATS[format].write(entries))
   const read = new Map(readKeys(file, format).entries.map(({ key, value }) => [key, value]))
-  const lost = entries.find(({ key, value }) => read.get(key) !== value)
+  // `nested` drops an empty map that other keys have filled.
+  const lost = entries.find(({ key, value }) => (read.get(key) ?? EMPTY_MAP) !== value)
   if (lost) throw new FileError(`this format cannot hold the key ${nameOf(lost.key)}`)
   return file
 }
@@ -67,10 +68,10 @@ export interface PlacedKeys {
   readonly skipped: ReadonlySet<Bytes>
   /** The number of skipped keys that may be data. */
   readonly doubtful: number
-  /** The full names of the file's empty maps. */
-  readonly emptyMaps: readonly Bytes[]
   /** The number of the file's keys that are outside `source`. */
   readonly outside: number
+  /** Whether a key is below a list that is stored item by item, and so is replaced with it. */
+  readonly isInList?: (key: Bytes) => boolean
 }
 
 /**
@@ -98,7 +99,6 @@ export function placeKeys(file: FileKeys, folder: Bytes, source?: Bytes): Placed
     entries,
     skipped: new Set(inside(file.leased)),
     doubtful: inside(file.doubtful).length,
-    emptyMaps: inside(file.emptyMaps),
     outside: file.entries.length - entries.length,
   }
 }

@@ -5,9 +5,18 @@ import { encodeParsed, FileError, type FileKeys, type FileReadOptions } from './
 import { isConsoleExport, keysOfDump } from './key-dumps.ts'
 import { withOddSpaceHint } from './odd-spaces.ts'
 import { refusePlaceholder } from './placeholders.ts'
-import { keysOfTree, TreeBuilder } from './value-tree.ts'
+import { keysOfTree, TreeBuilder, type Tree } from './value-tree.ts'
 
 export function readJson(text: string, options: FileReadOptions): FileKeys {
+  const root = treeOfJson(text)
+  if (options.needsList === true && root?.type !== 'list') {
+    throw new FileError('this format needs a JSON list of keys', root?.line)
+  }
+  const listValues = options.listValues ?? (isConsoleExport(text) ? 'text' : undefined)
+  return (root && keysOfDump(root, { ...options, listValues })) ?? keysOfTree(root)
+}
+
+export function treeOfJson(text: string): Tree | undefined {
   const builder = new TreeBuilder()
   const scalar = (value: unknown, offset: number, length: number, row: number): void => {
     const isPlain = typeof value !== 'string'
@@ -31,10 +40,5 @@ export function readJson(text: string, options: FileReadOptions): FileKeys {
     },
     { allowTrailingComma: true, allowEmptyContent: true },
   )
-  const [root] = builder.roots
-  if (options.needsList === true && root?.type !== 'list') {
-    throw new FileError('this format needs a JSON list of keys', root?.line)
-  }
-  const listValues = options.listValues ?? (isConsoleExport(text) ? 'text' : undefined)
-  return (root && keysOfDump(root, { ...options, listValues })) ?? keysOfTree(root)
+  return builder.roots[0]
 }

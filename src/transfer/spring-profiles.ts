@@ -1,8 +1,9 @@
 /** Merges the documents of a Spring Boot file that apply to the chosen profiles, in file order. */
 
-import { toText, type Bytes } from './byte-text.ts'
-import { FileError, FileKeys, type FileEntry } from './file-keys.ts'
+import { toText } from './byte-text.ts'
+import { FileError, FileKeys } from './file-keys.ts'
 import { matchesProfiles, profilesIn } from './profile-expression.ts'
+import { merge, propertiesOf, propertyOf, type SpringProperties } from './spring-properties.ts'
 
 const DOCUMENTS_MAX = 1000
 const PROFILES_SHOWN = 20
@@ -13,10 +14,6 @@ const ON_PROFILE = ['spring.config.activate.onprofile', 'spring.profiles']
 const ON_PLATFORM = 'spring.config.activate.oncloudplatform'
 const INCLUDE = 'spring.profiles.include'
 const GROUP = 'spring.profiles.group.'
-const LIST_ITEM = /\[\d+\].*/s
-
-/** A document's entries by property. The items of a list, `a[0]` and `a[1]`, are one property. */
-type SpringProperties = Map<string, FileEntry[]>
 
 export function isCondition(key: string): boolean {
   const property = propertyOf(key)
@@ -28,7 +25,7 @@ export function mergeProfiles(
   documents: readonly FileKeys[],
   chosen?: readonly string[],
 ): FileKeys {
-  const parts = documents.map((keys) => ({ keys, properties: propertiesOf(keys) }))
+  const parts = documents.map((keys) => ({ keys, properties: propertiesOf(keys.entries) }))
   const all = parts.map(({ properties }) => properties)
   if (all.some((properties) => properties.has(ON_PLATFORM))) {
     throw new FileError('a document depends on on-cloud-platform; give it a profile instead')
@@ -48,7 +45,6 @@ export function mergeProfiles(
       )
     }
     for (const warning of keys.warnings) merged.warn(warning)
-    for (const name of keys.emptyMaps) merged.addEmptyMap(name)
   }
   for (const [property, entries] of merge(applying.map(({ properties }) => properties))) {
     if (!isCondition(property)) for (const { key, value } of entries) merged.add(key, value)
@@ -58,7 +54,7 @@ export function mergeProfiles(
 
 /** Returns a file's only document as it is, with a warning if Spring would not always apply it. */
 export function soleDocument(keys: FileKeys): FileKeys {
-  const properties = propertiesOf({ entries: keys.entries.filter(({ key }) => isCondition(key)) })
+  const properties = propertiesOf(keys.entries.filter(({ key }) => isCondition(key)))
   const condition = conditionOf(properties)
   if (properties.has(ON_PLATFORM)) {
     keys.warn('the file depends on on-cloud-platform, but all of its keys are used')
@@ -107,46 +103,6 @@ function activeProfiles(shared: SpringProperties, chosen: readonly string[]): Se
 function applies(properties: SpringProperties, active: ReadonlySet<string>): boolean {
   const condition = conditionOf(properties)
   return condition === '' || matchesProfiles(condition, active)
-}
-
-/** A property keeps its first spelling, so that its key is the same under every profile. */
-function merge(documents: readonly SpringProperties[]): SpringProperties {
-  const merged: SpringProperties = new Map()
-  for (const [property, entries] of documents.flatMap((properties) => [...properties])) {
-    merged.set(property, overridden(merged.get(property) ?? [], entries))
-  }
-  return merged
-}
-
-function overridden(earlier: readonly FileEntry[], later: FileEntry[]): FileEntry[] {
-  const both = [...earlier, ...later]
-  if (both.some(({ key }) => LIST_ITEM.test(key))) return later
-  const [first, second] = both
-  if (first && second && earlier.length === 1 && later.length === 1) {
-    return [{ key: first.key, value: second.value }]
-  }
-  // Several spellings in one document are distinct keys of a map.
-  return [...new Map<Bytes, FileEntry>(both.map((entry) => [entry.key, entry])).values()]
-}
-
-function propertiesOf({ entries }: Pick<FileKeys, 'entries'>): SpringProperties {
-  const properties: SpringProperties = new Map()
-  for (const entry of entries) {
-    const property = propertyOf(entry.key)
-    const known = properties.get(property)
-    if (known === undefined) properties.set(property, [entry])
-    else known.push(entry)
-  }
-  return properties
-}
-
-/** Spring treats `a.max-size`, `a.maxSize` and the nested `a/max_size` as one property. */
-function propertyOf(key: string): string {
-  return key
-    .replace(LIST_ITEM, '')
-    .replaceAll('/', '.')
-    .replaceAll(/[-_]/g, '')
-    .replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase())
 }
 
 function conditionOf(properties: SpringProperties): string {

@@ -40,6 +40,8 @@ export type Nested = Map<Bytes, Bytes | Nested>
 
 /** Limits the parts of a file, and the work that aliases can cause. */
 export const NODES_MAX = 8 * KEYS_MAX
+/** An empty map is a key too, because its presence may turn something on, as in `tls: {}`. */
+export const EMPTY_MAP = '{}' as Bytes
 export const NULL_WORD = /^(?:null|Null|NULL|~)$/
 const JSON_LITERAL = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/
 
@@ -83,7 +85,8 @@ export class TreeWalk {
     const keys = new FileKeys()
     const visit = (map: ValueBranch, folder: string, depth: number): void => {
       const fields = this.fieldsOf(map, depth)
-      if (fields.size === 0 && folder !== '') keys.addEmptyMap(folder.slice(0, -1) as Bytes)
+      if (fields.size === 0 && folder !== '')
+        keys.add(folder.slice(0, -1) as Bytes, EMPTY_MAP, map.line)
       for (const [name, [value, line]] of fields) {
         const key = (folder + name) as Bytes
         if (isSplit(name, fields)) keys.warn(`line ${line}: ${slashWarning(name)}`)
@@ -164,7 +167,7 @@ function nullWarning(key: Bytes, { value }: Scalar): string {
 
 /**
  * Nests entries, which must be in key order. A name cannot be both a value and a map, so the keys
- * below such a name keep their slash: `db: on` and `db/host: a`.
+ * below such a name keep their slash: `db: on` and `db/host: a`. They fill an empty map.
  */
 export function nested(entries: readonly FileEntry[]): Nested {
   const root: Nested = new Map()
@@ -173,7 +176,8 @@ export function nested(entries: readonly FileEntry[]): Nested {
     let start = 0
     for (let end = key.indexOf('/', 1), depth = 2; end !== -1 && depth < DEPTH_MAX; depth++) {
       const name = key.slice(start, end) as Bytes
-      const inner = map.get(name) ?? new Map<Bytes, Bytes | Nested>()
+      const known = map.get(name) ?? EMPTY_MAP
+      const inner = known === EMPTY_MAP ? new Map<Bytes, Bytes | Nested>() : known
       if (typeof inner !== 'string') {
         map.set(name, inner)
         map = inner
@@ -193,7 +197,7 @@ export function nestedJson(entries: readonly FileEntry[]): string {
     if (typeof node === 'string') return JSON.stringify(toText(node))
     const inner = `${indent}  `
     const fields = [...node].map(
-      ([name, one]) => `\n${inner}${json(name, '')}: ${json(one, inner)}`,
+      ([name, one]) => `\n${inner}${json(name, '')}: ${one === EMPTY_MAP ? one : json(one, inner)}`,
     )
     return `{${fields.join()}\n${indent}}`
   }

@@ -18,6 +18,7 @@ import { IN_NAME, IN_YAML, ODD_SPACE, refuseOddSpace, withOddSpaceHint } from '.
 import { refusePlaceholder } from './placeholders.ts'
 import { checkDocumentCount, isCondition, mergeProfiles, soleDocument } from './spring-profiles.ts'
 import {
+  EMPTY_MAP,
   keysOfTree,
   nested,
   NODES_MAX,
@@ -67,7 +68,12 @@ export function writeYaml(entries: readonly FileEntry[]): string {
   const dumpable = (node: Bytes | Nested): unknown =>
     typeof node === 'string'
       ? (toText(node) ?? toArray(node))
-      : new Map([...node].map(([name, value]) => [dumpable(name), dumpable(value)]))
+      : new Map(
+          [...node].map(([name, value]) => [
+            dumpable(name),
+            dumpable(value === EMPTY_MAP ? new Map() : value),
+          ]),
+        )
   const options = { schema: SCHEMA, lineWidth: -1, noRefs: true, transform: quoteOddNames }
   try {
     return yaml.dump(dumpable(nested(entries)), { ...options, maxOutputLength: BYTES_MAX })

@@ -1,8 +1,11 @@
+import { execFileSync } from 'node:child_process'
+import { parseEnv } from 'node:util'
 import dotenv from 'dotenv'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parse as parseYaml } from 'yaml'
 import { fromText, toText, type Bytes } from '../../src/transfer/byte-text.ts'
+import { writeEnv, writeShell } from '../../src/transfer/env-format.ts'
 import type { FileEntry } from '../../src/transfer/file-keys.ts'
 import {
   formatOfName,
@@ -70,7 +73,7 @@ describe('an export reads back as the same keys', () => {
       'env',
       folders(
         variable,
-        utf8.filter((value) => !value.includes('\0')),
+        utf8.filter((value) => !/['\0\r]|\\$/.test(value)),
       ),
     ],
   ] as const)('in %s', (format, arbitrary) => {
@@ -102,11 +105,57 @@ describe('an export reads back as the same keys', () => {
   })
 
   test.each([
+    ['yaml', 'a: {}\nb:\n  c: {}\n'],
+    ['json', '{\n  "a": {},\n  "b": {\n    "c": {}\n  }\n}\n'],
+  ] as const)('for empty maps in %s, unless another key fills them', (format, file) => {
+    const { entries } = readKeys(Buffer.from(file), format)
+    expect(Buffer.from(writeKeys(entries, format)).toString()).toBe(file)
+    const filled = writeKeys([entries[0]!, { key: 'a/b', value: '1' } as FileEntry], format)
+    expect(parseYaml(Buffer.from(filled).toString(), { schema: 'failsafe' })).toEqual({
+      a: { b: '1' },
+    })
+  })
+
+  test.each([
+    ['env', 'K', "it's $5", 'use --format shell'],
+    ['env', 'K', '"it\'s"', 'use --format shell'],
+    ['env', 'K', 'a\r\n', 'use --format shell'],
     ['json', 'k', '\xff', 'JSON cannot hold the key "k": it is not UTF-8'],
     ['properties', '\xff', '', 'it is not UTF-8'],
     ['env', 'db/host', '', '.env cannot hold the key "db/host"'],
   ] as const)('or %s refuses the key %j', (format, key, value, message) => {
     expect(() => writeKeys([{ key, value } as FileEntry], format)).toThrow(message)
+  })
+})
+
+describe('variables', () => {
+  const values = fc.sample(pieces(...'an #=\'"`\\$\n\r\t', 'é', '$HOME', '\\n'), 1500)
+  const entriesOf = (texts: readonly string[]): FileEntry[] =>
+    texts.map((value, n) => ({ key: fromText(`V${n}`), value: fromText(value) }))
+  const inShell = (file: string, count: number): string[] => {
+    const words = Array.from({ length: count }, (_, n) => `"$V${n}"`).join(' ')
+    const input = `${file}printf '%s\\0' ${words}`
+    return execFileSync('sh', { input, encoding: 'utf8' }).split('\0').slice(0, -1)
+  }
+
+  test('a .env file means the same to Node, dotenv and a shell', () => {
+    const held = values.filter((value) => {
+      try {
+        return writeEnv(entriesOf([value]))
+      } catch {
+        return false
+      }
+    })
+    expect(held.filter((value) => value.includes("'")).length).toBeGreaterThan(10)
+    const file = writeEnv(entriesOf(held))
+    expect(dotenv.parse(file)).toEqual(textsOf(entriesOf(held)))
+    expect(parseEnv(file)).toEqual(textsOf(entriesOf(held)))
+    expect(inShell(file, held.length)).toEqual(held)
+  })
+
+  test('the format for shells holds any text, under the name of a variable', () => {
+    expect(inShell(writeShell(entriesOf(values)), values.length)).toEqual(values)
+    expect(() => writeShell([{ key: 'a-b', value: '' } as FileEntry])).toThrow('"a-b"')
   })
 })
 
@@ -127,6 +176,7 @@ describe('reading', () => {
     expect(read('json', file)).toEqual({
       'a/b': '1.10',
       'a/c': '[12345678901234567890,"é",{"d":null}]',
+      e: '{}',
     })
   })
 
