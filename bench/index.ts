@@ -35,6 +35,7 @@ import { benchSize, sizeTable } from './footprint/size.ts'
 import { benchStorm } from './storm/scenario.ts'
 import { findTargets } from './servers/targets.ts'
 import { benchTxn, txnCases } from './requests/txn.ts'
+import { benchFollowers, followersTable } from './watch/followers.ts'
 import { benchSlowWatcher, slowWatcherTable } from './watch/slow-watcher.ts'
 import { benchWatchFanout, watchFanoutTable } from './watch/watch-fanout.ts'
 import { benchWatchLag, watchLagTable } from './watch/watch-lag.ts'
@@ -104,6 +105,10 @@ const benchmarks: Readonly<
   async 'watch-fanout'(targets, options) {
     const samples = await benchWatchFanout(targets, options)
     return { samples, text: watchFanoutTable(targets, options, samples) }
+  },
+  async followers([target], options) {
+    const samples = await benchFollowers(target!, options)
+    return { samples, text: followersTable(samples) }
   },
   async 'watch-lag'(targets, options) {
     const samples = await benchWatchLag(targets, options)
@@ -180,6 +185,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   'catch-up': ['--fill', '300', '--rate', '100', '--value-bytes', '20000', '--seconds', '20'],
   'fail-over': ['--nodes', '3', '--rounds', '50'],
   'watch-fanout': ['--clients', '1,100,1000'],
+  followers: ['--only', 'quorate', '--nodes', '3', '--clients', '1500', '--seconds', '30'],
   'watch-lag': ['--clients', '128', '--value-bytes', '100000', '--seconds', '20'],
   'slow-watcher': ['--clients', '128', '--value-bytes', '50000', '--seconds', '1.5'],
 }

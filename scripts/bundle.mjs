@@ -59,6 +59,8 @@ const CHUNKS = [
   { name: 'cli', test: /\/src\/cli\/(dispatch|actions\/keys)\.ts$/ },
   { name: 'aws-sdk', test: /\/node_modules\/@(aws|aws-sdk|smithy)\// },
 ]
+/** Its main file is a UMD module, whose imports the bundler cannot follow. */
+const JSONC_ALIAS = { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' }
 /** js-yaml defines all its schemas when it loads. The client's bundle drops the unused ones. */
 const YAML_DEFINITIONS = [
   'defineScalarTag',
@@ -97,7 +99,7 @@ async function bundle() {
     cwd: ROOT,
     input: {
       'server/index': 'src/main/index.ts',
-      'server/session-leader': 'src/supervision/session-leader.ts',
+      'server/orphan-killer': 'src/supervision/orphan-killer.ts',
       embed: 'src/embed.ts',
       vitest: 'src/vitest.ts',
       ...workers(),
@@ -108,8 +110,7 @@ async function bundle() {
     resolve: {
       alias: {
         msgpackr: join(ROOT, 'node_modules', 'msgpackr', 'index.js'),
-        // Its main file is a UMD module, whose imports the bundler cannot follow.
-        'jsonc-parser': 'jsonc-parser/lib/esm/main.js',
+        ...JSONC_ALIAS,
       },
     },
     plugins: [
@@ -152,6 +153,7 @@ async function bundleClient() {
     cwd: ROOT,
     input: 'src/client.ts',
     platform: 'node',
+    resolve: { alias: JSONC_ALIAS },
     // Some files that the client shares with the server import prom-client, which it does not use.
     treeshake: { moduleSideEffects: false, manualPureFunctions: YAML_DEFINITIONS },
     plugins: [{ name: 'client-codecs', transform: smallerCodecs }],
@@ -175,7 +177,7 @@ async function bundleClient() {
 
 /**
  * Drops the encoders of responses and repeated readers, and shortens the names of the codecs'
- * functions. Each would take a user's bundle over the promised 320 kB.
+ * functions. All of them would only add to a user's bundle.
  */
 function smallerCodecs(code, id) {
   if (!slashed(id).endsWith('/codec/generated/etcdserverpb.ts')) return null

@@ -19,6 +19,7 @@ export const EXAMPLES = [
   'quorate quota delete /jobs/',
 
   'quorate export /config/shop/ --output shop.yaml',
+  "quorate export /config/shop/ --watch --output shop.yaml --on-change 'systemctl reload shop'",
   'quorate diff /config/shop/ shop.yaml',
   'quorate apply /config/shop/ shop.yaml --prune',
   'quorate schema set /config/shop/workers workers.json',
@@ -27,13 +28,14 @@ export const EXAMPLES = [
   'quorate schema delete /config/shop/workers',
   'quorate schema check',
   'quorate watchers /config/shop/color',
+  'quorate run /config/shared /config/shop -- python3 app.py',
 
   'quorate lease grant 60',
   'quorate lease revoke 7d7ba2e1f2680b05',
   'quorate lease timetolive 7d7ba2e1f2680b05 --keys',
   'quorate lease list',
   'quorate lease keep-alive 7d7ba2e1f2680b05',
-  'quorate lock nightly --wait 0 -- ./report.sh',
+  'quorate lock /locks/nightly --wait 0 --hold-at-least 5m -- ./report.sh',
   'quorate elect scheduler worker-a',
   'quorate service run --name web --port 8080 --check http://127.0.0.1:8080/ -- node app.js',
   'quorate service register --name db --port 5432 --check tcp://127.0.0.1:5432',

@@ -41,6 +41,7 @@ export const PACKAGES = [
   // Installing these would start their services. conda-forge's Prometheus lacks promtool.
   { from: 'debian-unpacked', name: 'bind9', programs: ['named'] },
   { from: 'debian-unpacked', name: 'haproxy', programs: ['haproxy'] },
+  { from: 'debian-unpacked', name: 'nginx', programs: ['nginx'] },
   { from: 'debian-unpacked', name: 'prometheus', programs: ['prometheus', 'promtool'] },
   { from: 'debian-unpacked', name: 'unbound', programs: ['unbound'] },
   // The tests install their own copy of sudo, in a mount namespace.

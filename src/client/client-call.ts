@@ -181,6 +181,8 @@ export class OutgoingCall {
       this.#cancelLimit?.()
       this.#stream.destroy()
     }
+    // The status may arrive ahead of the reader, and a lost connection discards the unread data.
+    if (this.#status === SUCCESS && this.#stream.readableLength > 0) this.#status = undefined
     this.#throwIfFailed(failure)
   }
 

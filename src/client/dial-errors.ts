@@ -85,6 +85,8 @@ export function connectionReason(error: unknown, flagNames?: DialOptions['flagNa
   }
   if (code === 'ERR_SSL_TLSV1_ALERT_INTERNAL_ERROR')
     return `the server ${REFUSED} in the TLS handshake, as a member does that is short of memory or has too many connections`
+  if (code === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL')
+    return 'it offers no gRPC, like a member that is still starting'
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherNameReason(error as OtherNameError)
   if (code === 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED') {
     if (cert === undefined) return 'it wants a client certificate, which a check cannot send'

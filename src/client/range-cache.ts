@@ -9,6 +9,8 @@ import { keyPages, type WireRange } from './key-pages.ts'
 import { isRefusal } from './refusals.ts'
 import { byRevision, cancellationOf, watchUntilBreak, type WatchAnswer } from './watch.ts'
 
+const ALL_WATCHES = -1n
+
 interface Source<Value> {
   readonly range: WireRange
   /** Returns undefined for a record that the cache should leave out. */
@@ -30,6 +32,8 @@ export interface CacheChange<Value> {
 export interface CacheUpdate<Value> {
   readonly revision: number
   readonly changes: readonly CacheChange<Value>[]
+  /** All ranges are current up to the revision. */
+  readonly isProgress?: true
 }
 
 interface FollowOptions {
@@ -37,6 +41,8 @@ interface FollowOptions {
   readonly answers?: AsyncIterable<WatchAnswer>
   /** Runs once the member has accepted all watches. */
   readonly onWatching?: () => void
+  /** Also yields the progress notifications of the whole stream. */
+  readonly withProgress?: boolean
   /** Without it, any cancellation but a compaction throws. */
   readonly onCancel?: (response: WatchResponse) => void
 }
@@ -93,6 +99,9 @@ export class RangeCache<Value extends object> {
       if (response.compactRevision !== 0) return
       if (response.canceled) throw cancellationOf(response)
       if (response.created && ++created === watches.length) onWatching?.()
+      if (options.withProgress && response.watchId === ALL_WATCHES && !response.created) {
+        yield { revision: response.header?.revision ?? 0, changes: [], isProgress: true }
+      }
       const copy = this.#copies[Number(response.watchId)]
       for (const [revision, events] of byRevision(response.events)) {
         if (copy === undefined || revision <= copy.revision) continue

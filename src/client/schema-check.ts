@@ -66,11 +66,12 @@ export async function findInvalidSchemas(client: EtcdClient): Promise<InvalidSch
 export async function folderSchemas(
   client: EtcdClient,
   folder: Key,
+  withKeys = false,
 ): Promise<PatternSchema[] | undefined> {
   const found: PatternSchema[] = []
   try {
     for (;;) {
-      const request = { key: folder, isFolder: true, after: found.at(-1)?.pattern }
+      const request = { key: folder, isFolder: true, withKeys, after: found.at(-1)?.pattern }
       const { schemas, more } = await client.service(SettingsService).schemas(request)
       found.push(...schemas)
       if (!more) return found

@@ -48,13 +48,20 @@ export interface WatchStreamOptions extends Pick<StreamOptions, 'metadata'> {
    * set. By default, each response has whole revisions.
    */
   readonly wholeBytes?: number
+  /** Runs before the watches are created, with a function that sends an encoded request. */
+  readonly onOpen?: (send: (request: Uint8Array) => void) => void
 }
 
-/** Leaves the responses encoded, for `slicesIn`. */
+/** Leaves the responses encoded, for `slicesIn`, and accepts encoded requests too. */
 const ENCODED_WATCH = {
   watch: {
     ...WatchService.watch,
-    client: { ...WatchService.watch.client, decode: (message: Uint8Array) => message },
+    client: {
+      ...WatchService.watch.client,
+      encode: (request: WatchRequestInput | Uint8Array) =>
+        request instanceof Uint8Array ? request : WatchService.watch.client.encode(request),
+      decode: (message: Uint8Array) => message,
+    },
   },
 }
 /**
@@ -78,11 +85,13 @@ export async function* watchOnce(
     progressMs,
     metadata,
     wholeBytes = Infinity,
+    onOpen,
   }: WatchStreamOptions = {},
 ): AsyncGenerator<WatchAnswer, never> {
   const call = await client
     .service(ENCODED_WATCH)
     .watch({ metadata: { ...metadata, ...SLICES_METADATA } })
+  onOpen?.((request) => call.send(request))
   for (const [index, watch] of watches.entries()) {
     const value = { watchId: BigInt(index), ...watch }
     call.send({ requestUnion: { case: 'createRequest', value } })

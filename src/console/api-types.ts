@@ -150,6 +150,16 @@ export interface WatchersResponse {
     readonly purpose: string
     /** It has been sent the key's latest change. */
     readonly isCurrent: boolean
+    /** Absent for a client that does not report. `rejected` is a revision, or 0. */
+    readonly report?:
+      | {
+          readonly name: string
+          readonly status: 'applied' | 'rejected' | 'late'
+          readonly applied: number
+          readonly rejected: number
+          readonly reason: string
+        }
+      | undefined
   }[]
   readonly count: number
   /** The members that did not report. */

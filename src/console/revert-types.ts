@@ -17,6 +17,10 @@ export interface RevertRequest {
   readonly base?: number
   /** The `next` of the previous step. */
   readonly after?: string
+  /** The `lease` of the previous step. */
+  readonly lease?: string | undefined
+  /** With `entries`: a later step has more of them. */
+  readonly hasMore?: boolean
 }
 
 /**
@@ -95,6 +99,8 @@ export interface RevertResponse {
   readonly revisions: readonly number[] | null
   /** The reason why the step did not finish. `next` then repeats it. */
   readonly error: string | null
+  /** Holds the markers that make followers wait for the last step; see `write-markers.ts`. */
+  readonly lease?: string | undefined
   readonly next: string | null
 }
 

@@ -2,6 +2,7 @@
 
 import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
+import { isMarkerKey } from '../base/marker-keys.ts'
 import { entriesOf, newestMain, type KeyEntry, type KeyIndex } from './key-index.ts'
 import type { TreeIndex } from './tree-index.ts'
 
@@ -18,7 +19,7 @@ export interface PastChange extends KeyEntry {
  */
 const TIES_MAX = 1000
 
-/** Returns at most `max` (>= 1) changes, newest first, leaving out compacted ones. */
+/** Returns at most `max` (>= 1) changes, newest first, without markers and compacted ones. */
 export function newestChanges(
   index: Pick<TreeIndex, 'visitNewest'>,
   range: KeyRange,
@@ -33,6 +34,7 @@ export function newestChanges(
     return ties < TIES_MAX ? last.main : last.main + 1
   }
   index.visitNewest(range, floor, (key, keyIndex) => {
+    if (isMarkerKey(key)) return
     if (newestMain(keyIndex) === floor()) ties++
     const entries = readableEntries(keyIndex, max + 1, compacted)
     for (let at = entries.length - 1; at >= 0; at--) {

@@ -12,8 +12,7 @@
  */
 
 import { assert } from '../base/assert.ts'
-import { rangeContains, rangeEnd, rangeStart, type KeyRange } from '../base/key-range.ts'
-import type { Key } from '../base/key.ts'
+import { rangeEnd, rangesOverlap, rangeStart, type KeyRange } from '../base/key-range.ts'
 import type { EventQuery } from './event-walk.ts'
 import type { SharedEvents, SharedEventTable } from './shared-events.ts'
 import type { StoredEventTable } from './stored-events.ts'
@@ -132,10 +131,10 @@ export class WatchStream {
     return this.#watchers.has(id)
   }
 
-  /** Lists the watches that cover a key, and whether each has left the queue up to `revision`. */
-  watchesOf(key: Key, revision: number): { range: KeyRange; isCurrent: boolean }[] {
+  /** Lists the watches of some keys, and whether each has left the queue up to `revision`. */
+  watchesOf(keys: KeyRange, revision: number): { range: KeyRange; isCurrent: boolean }[] {
     const watchers = [...this.#watchers.values()].filter(({ options }) =>
-      rangeContains(options.range, key),
+      rangesOverlap(options.range, keys),
     )
     const queued = watchers.length === 0 ? [] : this.#queue.slice(this.#head)
     const waiting = new Set(

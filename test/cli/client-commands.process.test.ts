@@ -1,6 +1,10 @@
 /** The client commands, run in this process against an in-memory server. */
 
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http2'
+import { createServer as createHttpsServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { Readable } from 'node:stream'
 import { Command } from 'commander'
@@ -258,6 +262,13 @@ describe('connection flags', () => {
     }
     const unencrypted = await run('get', 'a', '--endpoints', endpoint.replace('http:', 'https:'))
     expect(unencrypted.stderr).toContain('it does not speak TLS; try http://')
+    const [cert, key] = [files.certFile, files.keyFile].map((path) => readFileSync(path))
+    const starting = createHttpsServer({ cert, key }).listen(await freePort(), '127.0.0.1')
+    onTestFinished(() => void starting.close())
+    await once(starting, 'listening')
+    const early = `https://127.0.0.1:${(starting.address() as AddressInfo).port}`
+    const refused = await run('get', 'a', '--cacert', files.caFile, '--endpoints', early)
+    expect(refused.stderr).toContain('like a member that is still starting')
     const plain = await run('get', 'a', '--endpoints', url.replace('https://', ''))
     expect(plain).toMatchObject({
       code: 1,

@@ -75,9 +75,11 @@ function commonTests(): void {
       file('shop.yaml', 'same: 1\nport: 010\ndb:\n  password: hunter2\n'),
     ]
     const sameRevision = (await records('/shop/')).at(-1)?.['mod_revision']
+    const { header } = await client.ok('KV.Range', { key: Buffer.from('/') })
+    const compared = `Compared with revision ${header.revision}\n`
     expect(await quorate('diff', '/shop', path)).toEqual({
       code: 1,
-      out: '+ /shop/db/password  ••••••\n~ /shop/port  "1" → "010"\n- /shop/old  "1"\n1 key to add, 1 key to change, 1 key to delete.\n',
+      out: `+ /shop/db/password  ••••••\n~ /shop/port  "1" → "010"\n- /shop/old  "1"\n1 key to add, 1 key to change, 1 key to delete.\n${compared}`,
       err: 'leaving 1 key with a lease\n',
     })
     expect((await quorate('diff', '/shop', path, '--show-secrets')).out).toContain('hunter2')
@@ -99,7 +101,7 @@ function commonTests(): void {
     expect(await contents('/shop2/')).toEqual({ port: '1' })
     expect(await quorate('diff', '/shop/', path)).toMatchObject({
       code: 0,
-      out: 'Nothing to change.\n',
+      out: `Nothing to change.\nCompared with revision ${port}\n`,
     })
 
     const [, undo = ''] = /To undo this: quorate (.*)/.exec(out) ?? []
@@ -311,7 +313,7 @@ describe('with Quorate', () => {
   test('a faulty file changes nothing, and diff exits with 2 on every error', async () => {
     const twice = file('twice.yaml', 'a: 1\na: 2\n')
     expect(await quorate('apply', '/e/', twice, '--yes')).toEqual({
-      code: 1,
+      code: 2,
       out: '',
       err: `Error: ${twice}: line 2: the key "a" is already on line 1\n`,
     })

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { writeLocal } from '../../src/cli/files/local-files.ts'
+import { formatOf } from '../../src/cli/files/local-files.ts'
 
 test.each(['app.toml', 'php.INI', 'pom.xml', 'main.hcl'])('refuses the format of %s', (name) => {
-  expect(() => writeLocal([], name)).toThrow(/files are not supported; use YAML, JSON/)
+  expect(() => formatOf(name)).toThrow(/files are not supported; use YAML, JSON/)
 })
 
 test.each(['settings', 'app.conf', 'toml.txt'])('asks for the format of %s', (name) => {
-  expect(() => writeLocal([], name)).toThrow(/is YAML, JSON, .properties or .env, add --format/)
+  expect(() => formatOf(name)).toThrow(/is YAML, JSON, .properties or .env, add --format/)
 })

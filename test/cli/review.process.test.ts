@@ -45,7 +45,7 @@ test('diff shows every changed line of a value, and no password unless asked', a
 
 test('diff adds no lines to a row that shows the whole change', async () => {
   const out = await diffOf(`a: 1\n${FILLER}`, `a: 22\n${FILLER}`)
-  expect(out).toMatch(/^~ .*\n1 key to change.\n$/)
+  expect(out).toMatch(/^~ .*\n1 key to change.\nCompared with revision \d+\n$/)
 })
 
 test('diff reports a change of a masked password', async () => {

@@ -157,7 +157,7 @@ test.each([false, true])(
     const revision = await write({ other: '' })
     if (isCompacted) await operator(options).kv.compact({ revision })
     await using config = await watchConfig('/c', options)
-    await expect.poll(problems).toContain('the cluster has gone back')
+    await expect.poll(problems).toContain('/c/ has no settings')
     expect(config.value).toEqual({ x: '1' })
   },
 )
@@ -187,12 +187,17 @@ test.each([
   },
 )
 
-test('follows a real deletion of the whole folder while it was stopped', async () => {
-  const { write, options } = await setUp({ '/c/x': '1' })
-  await (await watchConfig('/c', options)).close()
+test('keeps its settings when the folder is deleted, unless it may be empty', async () => {
+  const { write, options, problems, changes } = await setUp({ '/c/x': '1' })
+  await using running = await watchConfig('/c', options)
+  await using lax = await watchConfig('/c', { endpoints: options.endpoints, allowEmpty: true })
   await write({ '/c/x': undefined })
-  await using config = await watchConfig('/c', options)
-  await expect.poll(() => config.value).toEqual({})
+  await expect.poll(problems).toContain('revision 3 is rejected: /c/ has no settings')
+  await expect.poll(() => lax.value).toEqual({})
+  await using started = await watchConfig('/c', { ...options, onChange: undefined })
+  expect([running.value, started.value]).toEqual([{ x: '1' }, { x: '1' }])
+  await write({ '/c/x': '2' })
+  await expect.poll(changes).toEqual([{ x: '2' }])
 })
 
 test('reads a cache file of 0.4.0, and prefers it to older settings', async () => {
@@ -252,6 +257,11 @@ test('refuses to start with an empty layer, unless that is optional', async () =
   expect([config.value, problems()]).toEqual([{ x: '1' }, ''])
   await write({ '/canary/x': '2' })
   await expect.poll(() => config.value).toEqual({ x: '2' })
+  await write({ '/canary/x': undefined })
+  await expect.poll(() => config.value).toEqual({ x: '1' })
+  await write({ '/canary/x': '3', '/shared/x': undefined })
+  await expect.poll(problems).toContain('/shared/ has no settings')
+  expect(config.value).toEqual({ x: '1' })
 })
 
 test('merges layers in order, and delivers a write to both as one change', async () => {
@@ -260,7 +270,7 @@ test('merges layers in order, and delivers a write to both as one change', async
     '/z/db/b': '1',
     '/p/db/b': '2',
   })
-  await using config = await watchConfig(['/z', '/p'], options)
+  await using config = await watchConfig(['/z', '/p'], { ...options, optional: ['/p'] })
   expect(config.value).toEqual({ db: { a: '1', b: '2' } })
   await write({ '/z/db/b': 'hidden' })
   await write({ '/z/db/a': '3', '/p/db/b': '3' })
@@ -278,6 +288,20 @@ test('keeps a key that only looks like a document as text, but rejects a documen
   await expect.poll(problems).toContain('is rejected: app.json no longer parses')
   expect(config.value).toEqual({ 'types.json': 'secret/json', 'extra.yaml': '', 'app.json': [1] })
   expect(problems()).not.toContain('secret')
+})
+
+test.each([
+  ['a.json', '{\n  // note\n  "n": 1\n}', 'line 2: JSON has no comments'],
+  ['a.json', '{\n  "n": 1,\n}', 'line 3: JSON allows no comma before a closing bracket'],
+  ['a.json', '[\n  hunter2\n]', 'line 2: invalid symbol'],
+  ['a.yaml', 'n: 1\nm: *hunter2', 'line 2: unidentified alias'],
+])('names the line and the cause when %s breaks as %j', async (name, text, cause) => {
+  const { write, options, problems } = await setUp({ [`/c/${name}`]: '{}' })
+  await using _ = await watchConfig('/c', options)
+  await write({ [`/c/${name}`]: text })
+  await expect
+    .poll(problems)
+    .toBe(`/c/: revision 3 is rejected: ${name} no longer parses: ${cause}`)
 })
 
 test('ignores the empty documents of a YAML value', async () => {

@@ -30,10 +30,33 @@ export const EXCEPTIONS: readonly Exception[] = [
       path === '.worked',
   },
   {
+    name: 'a program shares a terminal in its foreground, or else leads its own session',
+    reason: "A start script's `kill -- -$$` failed, and a second process doubled our memory.",
+    covers: ({ kind, question }) =>
+      ['a job that starts a process group', 'a job under setsid'].includes(kind) &&
+      !question.includes(', on a terminal,'),
+  },
+  {
+    name: 'exit code 0 after a real-time signal, as Node reports it',
+    reason: 'The thread that read the real status took 10 MiB beside every program.',
+    covers: ({ question, path }) => question.endsWith('a real-time signal') && path === '.exit',
+  },
+  {
+    name: 'apply exits with 2 for a file that it cannot read',
+    reason: 'A script could not tell a broken file from an outage, although the manual said so.',
+    covers: ({ path, old, now }) => path === '.exits.apply' && old === 1 && now === 2,
+  },
+  {
     name: 'apply refuses a source without keys',
     reason: 'The output of a program that had failed looked like a deployment.',
     covers: ({ kind, path, now }) =>
       kind === 'a source without keys' && path === '.exits.apply' && now === 1,
+  },
+  {
+    name: 'export refuses a .env value that its readers disagree about',
+    reason: 'Node and dotenv cut or changed the value without a word.',
+    covers: ({ path, old, now }) =>
+      path === '.exported' && now === undefined && /\w=\\"[^=]*\\\\/.test(JSON.stringify(old)),
   },
   {
     name: 'a lower bound for the revision at a compacted time',
@@ -42,5 +65,13 @@ export const EXCEPTIONS: readonly Exception[] = [
       kind.includes('/RevisionAt ') &&
       path.endsWith('earliest_revision') &&
       Number(now) < Number(old),
+  },
+  {
+    name: 'a request for watchers may name a range and a revision',
+    reason: '`apply --wait` asks about a folder. The last release ignored these new fields.',
+    covers: ({ kind, question, path }) =>
+      kind.includes('/Watchers ') &&
+      /"(revision|range_?end)":/i.test(question) &&
+      path === '.messages.0.revision',
   },
 ]

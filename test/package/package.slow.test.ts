@@ -199,11 +199,12 @@ describe('quorate/client', () => {
 
     const read = (...path: string[]): string => readFileSync(join(...path), 'utf8')
     const folder = join(project, 'node_modules/quorate-client')
+    const bundled = ['js-yaml', 'jsonc-parser']
     expect(read(folder, 'client.js') === read(installed.folder, 'dist/client.js')).toBe(true)
-    expect(read(folder, 'licenses.txt').match(/^\S+(?= \d+\.\d+\.\d+$)/gm)).toEqual(['js-yaml'])
+    expect(read(folder, 'licenses.txt').match(/^\S+(?= \d+\.\d+\.\d+$)/gm)).toEqual(bundled)
     expect(purlsIn(folder)).toEqual([
       `pkg:npm/quorate-client@${installed.manifest.version}`,
-      lockedPurl('js-yaml'),
+      ...bundled.map((name) => lockedPurl(name)),
     ])
     expect(read(folder, 'README.md')).not.toContain('.md')
   })
@@ -211,19 +212,21 @@ describe('quorate/client', () => {
   test.each([
     ['esm', 'bundle.mjs'],
     ['cjs', 'bundle.cjs'],
-  ] as const)('bundles whole as %s in under 320 kB, and runs alone', async (format, name) => {
+  ] as const)('bundles whole as %s in under 350 kB, and runs alone', async (format, name) => {
     const settings = `const { ClientError, connect, watchConfig } = Object.assign({}, all)
       const address = { endpoints: process.env.ETCDCTL_ENDPOINTS }
       const writer = await connect(address)
       await writer.put('/c/a.yaml', 'b: parsed')
-      const config = await watchConfig('/c', address)
+      await writer.put('/c/b.json', '[1,]')
+      const onProblem = (problem) => console.log(/no comma/.test(problem))
+      const config = await watchConfig('/c', { ...address, onProblem })
       console.log(config.value['a.yaml'].b)
       await Promise.all([config.close(), writer.close()])`
     const entry = save('entry.mjs', wrapped("import * as all from 'quorate/client'", settings))
     const outfile = join(bed.temporaryDirectory(), name)
     buildSync({ entryPoints: [entry], bundle: true, platform: 'node', format, outfile })
-    expect(readFileSync(outfile).length).toBeLessThan(320_000)
-    expect(await outputOf(outfile)).toBe(`parsed\n${printed}`)
+    expect(readFileSync(outfile).length).toBeLessThan(350_000)
+    expect(await outputOf(outfile)).toBe(`true\nparsed\n${printed}`)
   })
 })
 

@@ -145,7 +145,6 @@ async function checkStoredFolders(client: EtcdClient, pattern: Key): Promise<boo
     folder: EMPTY_KEY,
     revision: header?.revision ?? 0,
     entries: [],
-    emptyMaps: [],
     isPruned: () => false,
   }
   const { count, badCount, problems } = await checkFolders(client, rule, noChange)

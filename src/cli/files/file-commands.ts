@@ -1,13 +1,13 @@
-/**
- * `export`, `diff` and `apply`: a folder of keys, and the file or the folder that it should equal.
- */
+/** `diff` and `apply`: a folder of keys, and the file or the folder that it should equal. */
 
 import { counted, keysText } from '../../base/amounts.ts'
 import type { Key } from '../../base/key.ts'
 import { liveStateText } from '../../base/mark-keys.ts'
+import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import type { KeyPages } from '../../client/key-pages.ts'
-import { differencesOf, type States } from '../../client/revert/differences.ts'
+import { differencesOf, isWritten, type States } from '../../client/revert/differences.ts'
+import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import type { KeyValue } from '../../codec/generated/mvccpb.ts'
 import { visible } from '../../config/texts.ts'
 import type { FileEntry } from '../../transfer/file-keys.ts'
@@ -17,7 +17,7 @@ import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { confirm } from '../question.ts'
 import { keyOfText } from '../raw-text.ts'
-import { listLines, previewLines, shellBytes } from '../revert/revert-text.ts'
+import { keyText, listLines, previewLines } from '../revert/revert-text.ts'
 import {
   EXIT_KEYS_LEFT,
   revertLine,
@@ -26,25 +26,14 @@ import {
   writeReviewed,
   type Goal,
   type Review,
+  type WriteResult,
 } from '../revert/reviewed-write.ts'
 import { SHOWN } from '../revert/tally.ts'
 import type { DiffFlags } from '../revert/value-diff.ts'
+import { changeSince } from './folder-changes.ts'
 import { checkFolders, rulesOf } from './folder-schemas.ts'
-import {
-  folderOf,
-  inFile,
-  noKeysText,
-  readFolders,
-  sourceOf,
-  type KeySourceFlags,
-} from './key-sources.ts'
-import { writeLocal, type LocalFormat } from './local-files.ts'
-
-interface ExportFlags {
-  readonly format?: LocalFormat
-  readonly output?: string
-  readonly optional?: readonly string[]
-}
+import { folderOf, sourceOf, type KeySourceFlags } from './key-sources.ts'
+import { warnOfLeftBehind } from './left-behind.ts'
 
 interface FileFlags extends DiffFlags, KeySourceFlags {
   readonly schema?: string
@@ -52,12 +41,15 @@ interface FileFlags extends DiffFlags, KeySourceFlags {
   readonly force?: boolean
   readonly dryRun?: boolean
   readonly yes?: boolean
+  readonly wait?: number
+  readonly ifUnchangedSince?: number
 }
 
 type FileInvocation = Invocation<readonly [folder: string, file?: string], FileFlags>
 
 interface FolderGoal extends Goal {
   readonly source: PlacedKeys
+  readonly compare: NonNullable<Goal['compare']>
   /** Whether a key that the source lacks is deleted. */
   readonly isPruned: (key: Key) => boolean
 }
@@ -67,22 +59,11 @@ interface FolderReview extends Review {
   readonly blocked: ReadonlySet<Key>
 }
 
+const EXIT_CHANGED = 4
+const EXIT_UNPROVEN = 5
 const PAGE_KEYS = 1000
 /** A revision, a version and a lease mean nothing in a file. */
 const UNWRITTEN = { createRevision: 0, modRevision: 0, version: 0, lease: 0n }
-
-export async function exportFolder({
-  args: [folders],
-  flags,
-  client,
-}: Invocation<readonly [folders: readonly string[]], ExportFlags>): Promise<void> {
-  const optional = flags.optional?.map(folderOf) ?? []
-  const keys = await readFolders(client, folders.map(folderOf), (folder) => {
-    if (optional.includes(folder)) return
-    throw new Error(`${noKeysText(folder)}; if that is fine, add --optional ${shellBytes(folder)}`)
-  })
-  await inFile(flags.output, () => writeLocal(keys.entries, flags.output, flags.format))
-}
 
 export async function diffFolder(invocation: FileInvocation): Promise<number> {
   const goal = await goalOf(invocation, true)
@@ -91,6 +72,7 @@ export async function diffFolder(invocation: FileInvocation): Promise<number> {
   // A reader that stops early, as `| head` does, must not make the two look equal.
   if (code !== 0) process.stdout.prependOnceListener('error', () => process.exit(code))
   printReview(invocation, reviewed)
+  print([`Compared with revision ${reviewed.base}`])
   checkSchemas(reviewed)
   await checkFolderSchemas(invocation, goal, reviewed)
   if (reviewed.refused.skipped > 0) {
@@ -101,7 +83,6 @@ export async function diffFolder(invocation: FileInvocation): Promise<number> {
 
 export async function applyToFolder(invocation: FileInvocation): Promise<number> {
   const { args, flags } = invocation
-  const folder = folderOf(args[0])
   if (args[1] === '-' && !flags.yes && !flags.dryRun) {
     throw new UsageError('the file takes standard input, so confirm with --yes')
   }
@@ -114,29 +95,115 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
   printReview(invocation, reviewed)
   checkSchemas(reviewed)
   await checkFolderSchemas(invocation, goal, reviewed)
+  await warnOfCopy(invocation, goal, reviewed)
   const before = keyCount - counts.leased
   if (counts.delete - counts.restore > before / 2 && !flags.force) {
     const loss = `this would delete ${counts.delete} of the folder's ${keysText(before)}`
     throw new Error(`nothing was changed: ${loss}; if the source is complete, add --force`)
   }
+  if (await hasChanged(invocation, goal, reviewed)) return EXIT_CHANGED
   if (flags.dryRun) return refused.skipped + goal.source.doubtful > 0 ? EXIT_KEYS_LEFT : 0
+  if (total > 0 && !flags.yes) {
+    await confirm(invocation, `Write ${keysText(total - refused.skipped)}?`)
+    if (await hasChanged(invocation, goal, reviewed)) return EXIT_CHANGED
+  }
   const left = reviewed.blocked.size + goal.source.doubtful > 0 ? EXIT_KEYS_LEFT : 0
-  if (total === 0) return left
-  if (!flags.yes) await confirm(invocation, `Write ${keysText(total - refused.skipped)}?`)
-  const code = await writeReviewed(invocation, goal, reviewed, {
+  if (flags.wait === undefined) return (await write(invocation, goal, reviewed)).code || left
+  return (await writeAndWait(invocation, goal, reviewed, flags.wait)) || left
+}
+
+async function write(
+  invocation: FileInvocation,
+  goal: Goal,
+  reviewed: Review,
+): Promise<WriteResult> {
+  if (reviewed.total === 0) return { code: 0, revision: reviewed.base, undo: [] }
+  const folder = folderOf(invocation.args[0])
+  return writeReviewed(invocation, goal, reviewed, {
     doing: 'writing',
     done: 'Wrote',
     undo: (revision) => revertLine(invocation, folder, ['--prefix', '--rev', String(revision)]),
     finish: 'run this command again',
     explain: (error) => error,
   })
-  return code || left
+}
+
+async function writeAndWait(
+  invocation: FileInvocation,
+  goal: FolderGoal,
+  reviewed: Review,
+  timeoutMs: number,
+): Promise<number> {
+  const { RolloutWait } = await import('./rollout-wait.ts')
+  const wait = await RolloutWait.begin(invocation.client, goal.range)
+  const written = new Set<Key>()
+  const onWritten = (key: Key): void => void written.add(key)
+  const { code, revision, undo } = await write(invocation, { ...goal, onWritten }, reviewed)
+  try {
+    const applied = await wait.finish(revision, timeoutMs)
+    if (applied > revision) await checkStillInEffect(invocation, goal, written, applied)
+    return code
+  } catch (error) {
+    warn(`Error: ${visible(reasonOf(error))}`)
+    print(undo)
+    return EXIT_UNPROVEN
+  }
+}
+
+/**
+ * A follower that runs with a later revision may have rejected or skipped ours, so that revision
+ * must still have the written keys. If none were written, it must have all.
+ */
+async function checkStillInEffect(
+  { client }: FileInvocation,
+  goal: FolderGoal,
+  written: ReadonlySet<Key>,
+  revision: number,
+): Promise<void> {
+  const keys = new RemoteKeys(client)
+  const states = { past: goal.pages(keys), base: keys.pages(goal.range, revision) }
+  for await (const page of goal.compare(states)) {
+    const lost = page.find((one) => (written.size === 0 ? isWritten(one) : written.has(one.key)))
+    if (lost === undefined) continue
+    throw new Error(`somebody has changed ${keyText(lost.key)} again, and followers run with that`)
+  }
+}
+
+async function hasChanged(
+  { flags, client }: FileInvocation,
+  { range }: Goal,
+  { counts, total }: Review,
+): Promise<boolean> {
+  // A job that is repeated after its own write has nothing to overwrite.
+  if (flags.ifUnchangedSince === undefined || total === 0) return false
+  const change = await changeSince(client, range, flags.ifUnchangedSince, counts.restore > 0)
+  if (change !== undefined)
+    warn(`Error: nothing was changed: ${change}; review it again with "quorate diff"`)
+  return change !== undefined
+}
+
+async function warnOfCopy(
+  { args, flags, client }: FileInvocation,
+  { source }: FolderGoal,
+  { keyCount }: Review,
+): Promise<void> {
+  if (flags.fromPrefix === undefined || args[1] !== undefined) return
+  await warnOfLeftBehind(client, {
+    source: keyOfText(folderOf(flags.fromPrefix)),
+    target: keyOfText(folderOf(args[0])),
+    keys: source.entries.map(({ key }) => key),
+    isNew: keyCount === 0,
+  })
 }
 
 async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<FolderGoal> {
-  const source = await sourceOf(invocation)
+  const source = await sourceOf(invocation).catch((error: unknown) => {
+    // With a file, no server is involved yet, so the input is at fault.
+    throw invocation.args[1] === undefined ? error : new UsageError(reasonOf(error))
+  })
   const { entries, skipped } = source
-  const isPruned = (key: Key): boolean => prunes && !skipped.has(key)
+  const isPruned = (key: Key): boolean =>
+    (prunes || source.isInList?.(key) === true) && !skipped.has(key)
   const recordOf = ({ key, value }: FileEntry): KeyValue => ({
     ...UNWRITTEN,
     key,
@@ -189,7 +256,7 @@ async function checkFolderSchemas(
 ): Promise<void> {
   const folder = keyOfText(folderOf(args[0]))
   const entries = source.entries.filter(({ key }) => !blocked.has(key))
-  const change = { folder, revision: base, entries, emptyMaps: source.emptyMaps, isPruned }
+  const change = { folder, revision: base, entries, isPruned }
   let broken = 0
   for (const rule of await rulesOf(client, folder, flags.schema)) {
     const { count, badCount, problems } = await checkFolders(client, rule, change)

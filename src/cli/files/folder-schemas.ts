@@ -33,7 +33,6 @@ export interface FolderChange {
   readonly folder: Key
   readonly revision: number
   readonly entries: readonly FileEntry[]
-  readonly emptyMaps: readonly Bytes[]
   readonly isPruned: (key: Key) => boolean
 }
 
@@ -137,18 +136,7 @@ async function resultOf(
       { cause: error },
     )
   }
-  addEmptyMaps(result, change.emptyMaps)
   return result.entries.sort(byKey)
-}
-
-/** A file's `resources: {}` is no key, but a schema may require it. */
-function addEmptyMaps(result: FileKeys, names: readonly Bytes[]): void {
-  const empty = new Set<string>(names.filter((name) => !result.has(name)))
-  if (empty.size === 0) return
-  for (const key of [...names, ...result.entries.map((entry) => entry.key)]) {
-    for (const { index } of key.matchAll(/\//g)) empty.delete(key.slice(0, index))
-  }
-  for (const name of empty) result.add(name as Bytes, '{}' as Bytes)
 }
 
 function byFolder(entries: readonly FileEntry[], rule: FolderRule): Map<Key, FileEntry[]> {

@@ -10,8 +10,9 @@ import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { visible } from '../../config/texts.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
-import { byKey, FileError, FileKeys, type FileReadOptions } from '../../transfer/file-keys.ts'
+import { FileError, FileKeys, type FileReadOptions } from '../../transfer/file-keys.ts'
 import { OutsideError, placeKeys, type PlacedKeys } from '../../transfer/formats.ts'
+import { inLayout, type Layout } from '../../transfer/traefik-layout.ts'
 import { rangeOf } from '../actions/request.ts'
 import type { Invocation } from '../command-spec.ts'
 import { warn } from '../output.ts'
@@ -22,6 +23,7 @@ import { readLocal, type SourceFormat } from './local-files.ts'
 
 export interface KeySourceFlags extends Pick<FileReadOptions, 'lockKeys'> {
   readonly format?: SourceFormat
+  readonly layout?: Layout
   readonly fromPrefix?: string
   readonly profile?: readonly string[]
 }
@@ -31,39 +33,36 @@ export function folderOf(prefix: string): string {
   return prefix === '' || prefix.endsWith('/') ? prefix : `${prefix}/`
 }
 
-/**
- * Reads folders at one revision, by the names below them. A later folder's key replaces an earlier
- * one. `onEmpty` gets each folder without keys.
- */
+/** Reads folders at one revision, by the names below them. `onEmpty` gets each one without keys. */
 export async function readFolders(
   client: EtcdClient,
   folders: readonly string[],
   onEmpty: (folder: string) => void,
-): Promise<FileKeys> {
+): Promise<FileKeys[]> {
   const remote = new RemoteKeys(client)
-  const keys = new FileKeys()
+  const layers: FileKeys[] = []
   let revision = 0
   let leased = 0
-  for (const folder of folders.toReversed()) {
+  for (const folder of folders) {
     const range = rangeOf([folder], { prefix: true })
     const { header, count } = await remote.range({ ...range, revision, countOnly: true })
     revision ||= header?.revision ?? 0
     const { length } = keyOfText(folder)
+    const keys = new FileKeys()
     await new Progress().during(async (progress) => {
       for await (const page of remote.pages(range, revision)) {
         progress.add('reading', page.length, count, 'keys')
         for (const { key, value, lease } of page) {
-          const name = key.slice(length) as Bytes
           if (lease !== 0n || isMarkKey(key)) leased++
-          else if (!keys.has(name)) keys.add(name, Buffer.from(value).toString('latin1') as Bytes)
+          else keys.add(key.slice(length) as Bytes, Buffer.from(value).toString('latin1') as Bytes)
         }
       }
     })
     if (count === 0) onEmpty(folder)
+    layers.push(keys)
   }
   if (leased > 0) warn(`skipping ${keysText(leased)} ${liveStateText(folders[0] ?? '')}`)
-  keys.entries.sort(byKey)
-  return keys
+  return layers
 }
 
 export function noKeysText(folder: string): string {
@@ -81,7 +80,10 @@ export async function sourceOf({
   if (path === undefined) {
     if (source === undefined) throw new UsageError('name a file, or a folder with --from-prefix')
     if (flags.profile !== undefined) throw new UsageError('--profile needs a file')
-    return placeKeys(await readFolders(client, [source], () => warn(noKeysText(source))), folder)
+    const [keys = new FileKeys()] = await readFolders(client, [source], () =>
+      warn(noKeysText(source)),
+    )
+    return inLayout(placeKeys(keys, folder), flags.layout ?? 'json')
   }
   if (path.endsWith('/') && !existsSync(path)) {
     throw new Error(
@@ -95,7 +97,7 @@ export async function sourceOf({
     })
     const placed = placeKeys(keys, folder, source === undefined ? source : keyOfText(source))
     printWarnings(path, keys, placed)
-    return placed
+    return inLayout(placed, flags.layout)
   })
 }
 

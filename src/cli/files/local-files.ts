@@ -25,11 +25,11 @@ import {
   type FileEntry,
   type FileReadOptions,
 } from '../../transfer/file-keys.ts'
-import { formatOfName, readKeys, writeKeys, type FileFormat } from '../../transfer/formats.ts'
+import { formatOfName, readKeys, type FileFormat } from '../../transfer/formats.ts'
 import { warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
 
-export type LocalFormat = FileFormat | 'dir'
+type LocalFormat = FileFormat | 'dir'
 /** The last two are JSON lists of keys, with values in base64 and as text. */
 export type SourceFormat = LocalFormat | 'consul' | 'key-list'
 
@@ -39,7 +39,7 @@ const OTHER_FORMAT =
   /\.(?:toml|ini|xml|plist|hcl|tf|tfvars|hocon|json5|jsonnet|cue|[ct]sv|xlsx?|zip|t?gz)$/i
 const NAME_MAX = 255
 /** The values may be secrets. */
-const PRIVATE = { mode: 0o600 }
+export const PRIVATE = { mode: 0o600 }
 
 /** `-` is standard input. */
 export async function readLocal(
@@ -68,22 +68,7 @@ export async function readLocal(
   return readKeys(file, needsList ? 'json' : chosen, { ...options, listValues, needsList })
 }
 
-/** Without a path, it writes to standard output. */
-export function writeLocal(
-  entries: readonly FileEntry[],
-  path?: string,
-  format?: LocalFormat,
-): void {
-  const chosen = format ?? outputFormatOf(path)
-  if (chosen !== 'dir') {
-    const file = writeKeys(entries, chosen)
-    if (path === undefined) process.stdout.write(file)
-    else writeFileSync(path, file, PRIVATE)
-  } else if (path === undefined) throw new UsageError('name the directory with --output')
-  else writeDirectory(entries, path)
-}
-
-function formatOf(path: string): FileFormat {
+export function formatOf(path: string): FileFormat {
   const format = formatOfName(path)
   if (format !== undefined) return format
   const [extension] = OTHER_FORMAT.exec(path) ?? []
@@ -139,7 +124,7 @@ function isHidden(path: string, isConfigMap: boolean): boolean {
 }
 
 /** Checks every name before it writes anything. */
-function writeDirectory(entries: readonly FileEntry[], path: string): void {
+export function writeDirectory(entries: readonly FileEntry[], path: string): void {
   const files = new Set<string>(entries.map(({ key }) => key))
   for (const { key } of entries) {
     const names = key.split('/')
@@ -166,9 +151,4 @@ function writeDirectory(entries: readonly FileEntry[], path: string): void {
 
 function rawPath(path: string): Buffer {
   return Buffer.from(path, 'latin1')
-}
-
-function outputFormatOf(path: string | undefined): LocalFormat {
-  if (path === undefined) return 'yaml'
-  return path.endsWith('/') ? 'dir' : formatOf(path)
 }

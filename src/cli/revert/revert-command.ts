@@ -50,13 +50,14 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
     for (const problem of problems.slice(0, SHOWN)) warn(visible(problem))
     if (total === 0 || flags.dryRun) return refused.skipped > 0 ? EXIT_KEYS_LEFT : 0
     if (!flags.yes) await confirm(invocation, `Revert ${keysText(total - refused.skipped)}?`)
-    return await writeReviewed(invocation, goal, reviewed, {
+    const { code } = await writeReviewed(invocation, goal, reviewed, {
       doing: 'reverting',
       done: 'Reverted',
       undo: (revision) => commandLine(invocation, revision),
       finish: commandLine(invocation, past.revision, flags.from),
       explain: (error) => explained(error, flags),
     })
+    return code
   } catch (error) {
     throw explained(error, flags)
   }

@@ -16,6 +16,7 @@ import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { previewOf, revert, type RevertOutcome, type Preview } from '../../client/revert/revert.ts'
 import { RoomForecast, type RoomNeed } from '../../client/revert/room-forecast.ts'
 import { ValueScreen } from '../../client/revert/value-screen.ts'
+import { WriteMarkers } from '../../client/revert/write-markers.ts'
 import { remoteCheck } from '../../client/schema-check.ts'
 import { visible } from '../../config/texts.ts'
 import { withInterruption } from '../actions/interruption.ts'
@@ -31,6 +32,7 @@ import { SHOWN, Tally } from './tally.ts'
 const PROBLEMS_MAX = 1000
 export const EXIT_KEYS_LEFT = 3
 const MEMORY_STOP_NOTE = 'a member has run out of memory; waiting until writes resume'
+const UNMARKED_WARNING = 'Warning: programs that follow these keys may see a part of this write'
 
 const TLS_SWITCHES = {
   insecureTransport: '--insecure-transport',
@@ -46,6 +48,7 @@ export interface Goal extends BulkWriter {
   pages(keys: RemoteKeys): KeyPages
   /** Defaults to `differencesOf`. */
   readonly compare?: (states: States) => DifferencePages
+  readonly onWritten?: (key: Key) => void
 }
 
 export interface Review extends Preview {
@@ -71,6 +74,14 @@ export interface Wording {
   /** Says how to continue after an interruption. */
   readonly finish: string
   readonly explain: (error: unknown) => unknown
+}
+
+export interface WriteResult {
+  readonly code: number
+  /** The revision at which the write was complete. */
+  readonly revision: number
+  /** The line that says how to undo the write, if it has changed anything. */
+  readonly undo: readonly string[]
 }
 
 export async function review(
@@ -118,13 +129,12 @@ export function warnOfRoom({ needs }: Review): void {
   for (const warning of needs.flatMap(roomWarnings)) warn(visible(warning))
 }
 
-/** Returns the exit code. */
 export async function writeReviewed(
   { client }: Invocation<unknown>,
   goal: Goal,
   { base, total, refused }: Review,
   wording: Wording,
-): Promise<number> {
+): Promise<WriteResult> {
   const { range, compare = differencesOf } = goal
   const stop = new AbortController()
   const keys = new RemoteKeys(client, stop.signal, () => warn(MEMORY_STOP_NOTE))
@@ -137,6 +147,9 @@ export async function writeReviewed(
   const tally = new Tally()
   const screen = new ValueScreen(remoteCheck(client))
   const writable = refused.skipped === 0 ? pages : withoutRefused(pages, screen, tally)
+  const markers = new WriteMarkers(keys, (error) => {
+    if (!stop.signal.aborted) warn(`${UNMARKED_WARNING}: ${visible(reasonOf(error))}`)
+  })
   const undo = `To undo this: ${wording.undo(start)}`
   try {
     await withInterruption((interrupted) => {
@@ -144,9 +157,10 @@ export async function writeReviewed(
       return new Progress().during((progress) => {
         const onOutcome = (key: Key, outcome: RevertOutcome): void => {
           tally.add(key, outcome)
+          if (outcome === 'reverted') goal.onWritten?.(key)
           if (outcome !== 'leased') progress.add(wording.doing, 1, total, 'keys')
         }
-        return revert(writable, keys, { onOutcome })
+        return markers.during(() => revert(writable, keys, { onOutcome }, { markers }))
       })
     })
   } catch (error) {
@@ -158,13 +172,12 @@ export async function writeReviewed(
     const reason = reasonOf(withRoomAdvice(wording.explain(error), goal))
     throw new Error(`stopped after ${wording.doing} ${done}: ${reason}`)
   }
+  const revision = Math.max(start, keys.lastRevision)
+  await markers.finish()
   const left = tally.leftLines()
-  print([
-    `${wording.done} ${keysText(tally.written)}.`,
-    ...left,
-    ...(tally.written > 0 ? [undo] : []),
-  ])
-  return left.length > 0 ? EXIT_KEYS_LEFT : 0
+  const undoLines = tally.written > 0 ? [undo] : []
+  print([`${wording.done} ${keysText(tally.written)}.`, ...left, ...undoLines])
+  return { code: left.length > 0 ? EXIT_KEYS_LEFT : 0, revision, undo: undoLines }
 }
 
 /** Keeps refused values out of the batches, so that a small write stays one transaction. */
@@ -187,6 +200,8 @@ export function revertLine(
   flags: readonly string[],
 ): string {
   const isGiven = (name: string): boolean => command.getOptionValueSource(name) === 'cli'
+  // --user would hide the password in the variable, so the line would fail in a CI job.
+  const isInVariable = command.getOptionValue('user') === process.env['ETCDCTL_USER']
   const words = [
     ...flags,
     ...(isGiven('endpoints') || isGiven('discoverySrv')
@@ -198,7 +213,7 @@ export function revertLine(
     ...Object.entries(TLS_SWITCHES).flatMap(([name, flag]) => {
       return isGiven(name) ? [`${flag}=${String(command.getOptionValue(name))}`] : []
     }),
-    ...(isGiven('user') && options.user ? ['--user', options.user.name] : []),
+    ...(isGiven('user') && !isInVariable && options.user ? ['--user', options.user.name] : []),
   ]
   const all = key.startsWith('-') ? [...words, '--', key] : [key, ...words]
   return `quorate revert ${all.map(shellBytes).join(' ')}`

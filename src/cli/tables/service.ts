@@ -10,6 +10,7 @@ import {
   parseTimeout,
   parseWholeNumber,
 } from '../value-parsers.ts'
+import { ENV_FLAGS } from './run.ts'
 
 const programs = () => import('../actions/service-programs.ts')
 const search = () => import('../actions/service-search.ts')
@@ -80,7 +81,7 @@ const INSTANCE_FLAGS: readonly FlagSpec[] = [
 
 const DRAIN: FlagSpec = {
   syntax: '--drain <duration>',
-  help: 'time between unlisting the program and signalling it; make it longer than --ttl (default: none)',
+  help: 'time between unlisting the program and signalling it; make it longer than clients cache the list, which is --ttl in DNS (default: none, or 2s before a restart for --env)',
   parse: parseDelay,
 }
 
@@ -125,9 +126,10 @@ Each has --help.
       summary: 'Runs a program, and lists it as a service while it runs and its check passes',
       details:
         'On SIGINT or SIGTERM it unlists the program, waits for --drain, and then passes the ' +
-        'signal on. Another signal, over half a second later, ends the wait. Without --drain, a ' +
-        'program on a terminal gets Ctrl-C directly. Under systemd, set KillMode=mixed.',
-      flags: [...INSTANCE_FLAGS, DRAIN],
+        'signal on. Another signal, over half a second later, ends the wait. In the foreground ' +
+        'of a terminal, the program gets Ctrl-C directly. Under systemd, set KillMode=mixed. ' +
+        'With --env, the instances restart one at a time when their variables change.',
+      flags: [...INSTANCE_FLAGS, DRAIN, ...ENV_FLAGS],
       args: [
         {
           syntax: '<program...>',

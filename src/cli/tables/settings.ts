@@ -1,10 +1,13 @@
 /** The commands for applications' settings. */
 
+import { InvalidArgumentError } from 'commander'
+import { DEFAULT_ZONE } from '../../config/default-zone.ts'
 import type { CommandEntry, FlagSpec, ValueSpec } from '../command-spec.ts'
 import type * as Schemas from '../actions/schemas.ts'
 import type * as Files from '../files/file-commands.ts'
-import { append } from '../value-parsers.ts'
-import { DIFF_FLAGS } from './shared.ts'
+import { append, parseNonEmpty, parseRevision, parseTimeout } from '../value-parsers.ts'
+import { RUN } from './run.ts'
+import { DIFF_FLAGS, FOLLOWER_FLAGS } from './shared.ts'
 
 const files = (): Promise<typeof Files> => import('../files/file-commands.ts')
 const schemas = (): Promise<typeof Schemas> => import('../actions/schemas.ts')
@@ -39,6 +42,11 @@ const SOURCE = {
     },
     { ...FORMAT, choices: [...FORMATS, 'consul', 'key-list'] },
     {
+      syntax: '--layout <layout>',
+      help: 'store a list as one key with JSON (the default), or as Traefik reads it',
+      choices: ['json', 'traefik'],
+    },
+    {
       syntax: '--profile <names>',
       help: "merge a Spring file's documents for these profiles, separated by commas",
       parse: appendNames,
@@ -57,6 +65,56 @@ const SOURCE = {
   ],
 } as const
 
+const EXPORT_FLAGS: readonly FlagSpec[] = [
+  {
+    syntax: '-o, --output <path>',
+    help: 'write this file, or a directory if it ends in /',
+    kind: 'file',
+  },
+  { ...FORMAT, choices: [...FORMATS, 'spring', 'shell'] },
+  {
+    syntax: '--template <file>',
+    help: 'render this Liquid template, which gets "settings" and "services"',
+    kind: 'file',
+    conflicts: ['format'],
+  },
+  {
+    syntax: '--service <name>',
+    help: "give the template this service's healthy instances; may be repeated",
+    parse: (text, earlier) => append(parseNonEmpty(text), earlier),
+  },
+  { syntax: '--zone <name>', help: 'DNS zone of the services', default: DEFAULT_ZONE },
+  { syntax: '--watch', help: 'keep running, and update the file after each change' },
+  {
+    syntax: '--check <line>',
+    help: 'shell command that must accept the new file; if it names $QUORATE_CANDIDATE, it runs before the file is replaced',
+    parse: parseNonEmpty,
+  },
+  {
+    syntax: '--on-change <line>',
+    help: 'shell command that makes the program reload the changed file',
+    parse: parseNonEmpty,
+  },
+  {
+    syntax: '--exec-timeout <duration>',
+    help: 'time limit for each of those two commands',
+    parse: parseTimeout,
+    default: 30_000,
+    shownDefault: '30s',
+  },
+  {
+    syntax: '--mode <octal>',
+    help: "the file's mode (default: as it is, or 600 for a new file)",
+    parse: parseMode,
+  },
+  ...FOLLOWER_FLAGS,
+]
+
+function parseMode(text: string): number {
+  if (/^0?[0-7]{3}$/.test(text)) return parseInt(text, 8)
+  throw new InvalidArgumentError('It is not a mode, such as 644.')
+}
+
 function appendNames(text: string, earlier: readonly string[] = []): readonly string[] {
   return [...earlier, ...text.split(',').map((name) => name.trim())]
 }
@@ -66,29 +124,18 @@ export const SETTINGS_COMMANDS = {
     summary: 'Write a folder of keys as a file',
     details:
       'Prints YAML by default. It skips keys with a lease. ' +
-      "Several folders are merged: a later folder's key replaces the same key of an earlier one.",
-    args: [{ ...FOLDER, syntax: '<folder...>' }],
-    flags: [
-      {
-        syntax: '-o, --output <path>',
-        help: 'write this file, or a directory if it ends in /',
-        kind: 'file',
-      },
-      FORMAT,
-      {
-        syntax: '--optional <folder>',
-        help: 'let this one of the folders have no keys; may be repeated',
-        kind: 'key',
-        parse: append,
-      },
-    ],
+      "Several folders are merged: a later folder's key replaces the same key of an earlier one. " +
+      'With --watch, it keeps a file current, and keeps the last good one through an outage or a bad value.',
+    args: [{ ...FOLDER, syntax: '[folder...]' }],
+    flags: EXPORT_FLAGS,
     ...OWN,
-    load: async () => (await files()).exportFolder,
+    load: async () => (await import('../export/export-command.ts')).exportFolders,
   },
+  run: RUN,
   diff: {
     summary: 'Compare a folder of keys with a file',
     details:
-      'Shows what "apply --prune" would do. Exits with 0 if they are equal, 1 if not, and 2 on an error.',
+      'Shows what "apply --prune" would do, and the revision that it compared. Exits with 0 if they are equal, 1 if not, and 2 on an error.',
     ...SOURCE,
     ...OWN,
     failureCode: 2,
@@ -106,6 +153,16 @@ export const SETTINGS_COMMANDS = {
       {
         syntax: '--force',
         help: 'accept a source without keys, and let --prune shrink the folder by more than half',
+      },
+      {
+        syntax: '--if-unchanged-since <revision>',
+        help: 'exit with 4 if the folder has changed after this revision, which "diff" prints',
+        parse: parseRevision,
+      },
+      {
+        syntax: '--wait <duration>',
+        help: 'exit with 5 unless all followers of the folder apply it within this time',
+        parse: parseTimeout,
       },
       { syntax: '--dry-run', help: 'only show the difference' },
       { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
@@ -161,8 +218,8 @@ export const SETTINGS_COMMANDS = {
     },
   },
   watchers: {
-    summary: 'List the clients that watch a key, and whether they have its latest change',
-    args: [{ syntax: '<key>', help: 'the key', kind: 'key' }],
+    summary: 'List the clients that watch a key or a folder, and what they have applied',
+    args: [{ syntax: '<key>', help: 'a key, or a folder', kind: 'key' }],
     ...OWN,
     formats: ['simple', 'json'],
     load: async () => (await import('../actions/watchers.ts')).listWatchers,

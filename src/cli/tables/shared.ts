@@ -1,7 +1,7 @@
 /** Arguments, flags and lists of formats that several tables use. */
 
 import type { FlagSpec, Format, ValueSpec } from '../command-spec.ts'
-import { parseEndpoints, parseNonEmpty } from '../value-parsers.ts'
+import { append, parseEndpoints, parseNonEmpty } from '../value-parsers.ts'
 
 /** Every response can be printed in these formats. */
 export const BASIC: readonly Format[] = ['simple', 'json', 'protobuf']
@@ -72,4 +72,28 @@ export function sourceFlags(other: string, isRequired = true): readonly FlagSpec
 export const DIFF_FLAGS: readonly FlagSpec[] = [
   { syntax: '--full', help: 'show every line that is added, changed or deleted' },
   { syntax: '--show-secrets', help: 'do not mask passwords, tokens and private keys' },
+]
+
+export const OPTIONAL_FOLDER: FlagSpec = {
+  syntax: '--optional <folder>',
+  help: 'let this one of the folders have no keys; may be repeated',
+  kind: 'key',
+  parse: append,
+}
+
+/** For the commands that follow folders of settings. `followerOf` reads them. */
+export const FOLLOWER_FLAGS: readonly FlagSpec[] = [
+  OPTIONAL_FOLDER,
+  { syntax: '--allow-empty', help: 'accept empty settings, instead of keeping the last good ones' },
+  {
+    syntax: '--cache-file <file>',
+    help: 'keep the last good settings here, to start while the cluster is down',
+    kind: 'file',
+    parse: parseNonEmpty,
+  },
+  {
+    syntax: '--report-as <name>',
+    help: 'the name that "watchers" and "apply --wait" show (default: the host\'s name)',
+    parse: parseNonEmpty,
+  },
 ]

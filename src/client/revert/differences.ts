@@ -10,6 +10,7 @@
 
 import type { Key } from '../../base/key.ts'
 import { isMarkKey } from '../../base/mark-keys.ts'
+import { isMarkerKey } from '../../base/marker-keys.ts'
 import type { KeyValue } from '../../codec/generated/mvccpb.ts'
 import { type KeyPages, PageCursor } from '../key-pages.ts'
 
@@ -80,7 +81,7 @@ export function differenceOf(
   now: KeyValue | undefined,
   change: LaterChange | undefined,
 ): Difference | undefined {
-  if (isSame(past, now)) return undefined
+  if (isSame(past, now) || isMarkerKey(key)) return undefined
   return { kind: isMarkKey(key) ? 'leased' : kindOf(past, now, change), key, past, now }
 }
 

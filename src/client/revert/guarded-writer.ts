@@ -38,6 +38,8 @@ export interface WriteListener {
   onOutcome(key: Key, outcome: WriteOutcome): void
   /** Receives each revision that is known to contain changes. */
   onRevision(revision: number): void
+  /** Runs before a batch is sent again in several transactions. */
+  onSplit(batch: readonly GuardedChange[]): Promise<void>
 }
 
 /** The default --max-txn-ops, less the one that a nested transaction needs for itself. */
@@ -97,6 +99,7 @@ export class GuardedWriter {
   async #writeInParts(batch: readonly GuardedChange[], isInDoubt: boolean): Promise<void> {
     const [only] = batch
     if (only && batch.length === 1) return this.#listener.onOutcome(only.key, 'too-large')
+    await this.#listener.onSplit(batch)
     for (const part of this.batchesOf(batch)) await this.write(part, isInDoubt)
   }
 
@@ -104,6 +107,7 @@ export class GuardedWriter {
   async #writeGoodValues(batch: readonly GuardedChange[], isInDoubt: boolean): Promise<void> {
     const [only] = batch
     if (only && batch.length === 1) return this.#listener.onOutcome(only.key, 'bad-value')
+    await this.#listener.onSplit(batch)
     const half = batch.length >> 1
     await this.write(batch.slice(0, half), isInDoubt)
     await this.write(batch.slice(half), isInDoubt)

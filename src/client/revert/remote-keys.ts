@@ -7,19 +7,25 @@ import { STATUS } from '../../rpc/status.ts'
 import { hasCode } from '../client-call.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { keyPages, type KeyPages, type WireRange } from '../key-pages.ts'
+import { LeaseRenewals } from '../lease-renewals.ts'
 import { waitForWrites } from '../memory-stop-errors.ts'
 import { isRefusal } from '../refusals.ts'
 import { limitedRetries, type Retries } from '../retries.ts'
 import { isTemporary } from '../retry-policy.ts'
-import type { WritePort } from './guarded-writer.ts'
+import type { MarkerPort } from './write-markers.ts'
 
 /** The pauses between this many attempts add up to about 8 seconds, enough for an election. */
 const ATTEMPTS = 14
+/** A renewal on a frozen member must leave time to try another. */
+const RENEWAL_TIMEOUT_MS = 1500
 
-export class RemoteKeys implements WritePort {
+export class RemoteKeys implements MarkerPort {
+  /** The highest revision in a transaction's response. It also covers a lost earlier attempt. */
+  lastRevision = 0
   readonly #client: EtcdClient
   readonly #signal: AbortSignal | undefined
   readonly #onMemoryStop: (() => void) | undefined
+  #renewals: LeaseRenewals | undefined
   /** The transactions in flight share one wait. */
   #stopEnded: Promise<boolean> | undefined
 
@@ -41,7 +47,9 @@ export class RemoteKeys implements WritePort {
     for (;;) {
       this.#signal?.throwIfAborted()
       try {
-        return await this.#client.kv.txn(request)
+        const response = await this.#client.kv.txn(request)
+        this.lastRevision = Math.max(this.lastRevision, response.header?.revision ?? 0)
+        return response
       } catch (error) {
         if (!isRefusal(error, 'memory-stop')) throw error
         if (!(await (this.#stopEnded ??= this.#outlastStop()))) throw error
@@ -55,6 +63,18 @@ export class RemoteKeys implements WritePort {
     const hasEnded = await waitForWrites(this.#client.maintenance, this.#signal)
     if (hasEnded) this.#stopEnded = undefined
     return hasEnded
+  }
+
+  async grant(ttl: number): Promise<bigint> {
+    return (await this.#client.lease.leaseGrant({ ttl })).id
+  }
+
+  renew(lease: bigint): Promise<unknown> {
+    return (this.#renewals ??= new LeaseRenewals(this.#client, RENEWAL_TIMEOUT_MS)).renew(lease)
+  }
+
+  revoke(id: bigint): Promise<unknown> {
+    return this.#client.lease.leaseRevoke({ id })
   }
 
   retries(): Retries {

@@ -16,6 +16,7 @@ import {
   type WriteOutcome,
   type WritePort,
 } from './guarded-writer.ts'
+import type { WriteMarkers } from './write-markers.ts'
 
 /** Transactions in flight. They share the syncs of the Raft log. */
 const WINDOW = 8
@@ -32,6 +33,18 @@ export interface RevertListener {
   /** Called once for each key that differs, in no particular order. */
   onOutcome(key: Key, outcome: RevertOutcome): void
   onRevision?(revision: number): void
+}
+
+export interface RevertOptions {
+  /** Gets the keys of each batch before it is sent, unless all changes fit one transaction. */
+  readonly markers?: Pick<WriteMarkers, 'cover'>
+  /** Set it if the pages are only one step of a larger write. */
+  readonly isStep?: boolean
+}
+
+interface Batch {
+  readonly changes: readonly GuardedChange[]
+  readonly isLast: boolean
 }
 
 /** Counts the differences, and keeps `samplesPerKind` of each kind. */
@@ -54,19 +67,26 @@ export async function revert(
   pages: DifferencePages,
   port: WritePort,
   listener: RevertListener,
+  { markers, isStep = false }: RevertOptions = {},
 ): Promise<void> {
+  let isSplit = isStep
+  const mark = async (changes: readonly GuardedChange[]): Promise<void> =>
+    markers?.cover(changes.map(({ key }) => key))
   const writer = new GuardedWriter(port, {
     onOutcome: (key, outcome) => listener.onOutcome(key, outcome),
     onRevision: (revision) => listener.onRevision?.(revision),
+    onSplit: mark,
   })
   const inFlight = new Set<Promise<unknown>>()
   const failures: unknown[] = []
   try {
-    for await (const batch of batchesOf(pages, writer, listener)) {
+    for await (const { changes, isLast } of batchesOf(pages, writer, listener)) {
       if (inFlight.size === WINDOW) await Promise.race(inFlight)
       if (failures.length > 0) break
+      isSplit ||= !isLast
+      if (isSplit && markers) await mark(changes)
       const written: Promise<unknown> = writer
-        .write(batch)
+        .write(changes)
         .catch((error: unknown) => failures.push(error))
         .finally(() => inFlight.delete(written))
       inFlight.add(written)
@@ -82,7 +102,7 @@ async function* batchesOf(
   pages: DifferencePages,
   writer: GuardedWriter,
   listener: RevertListener,
-): AsyncGenerator<readonly GuardedChange[], void> {
+): AsyncGenerator<Batch, void> {
   let pending: GuardedChange[] = []
   for await (const differences of pages) {
     for (const difference of differences) {
@@ -92,9 +112,9 @@ async function* batchesOf(
     }
     const batches = writer.batchesOf(pending)
     pending = batches.pop() ?? []
-    yield* batches
+    for (const changes of batches) yield { changes, isLast: false }
   }
-  if (pending.length > 0) yield pending
+  if (pending.length > 0) yield { changes: pending, isLast: true }
 }
 
 function changeOf({ key, past, now }: Difference): GuardedChange {

@@ -1,4 +1,4 @@
-/** The file in which `watchConfig` keeps its last good state. */
+/** The file in which a follower keeps its last good state. */
 
 import { randomUUID } from 'node:crypto'
 import { readFile } from 'node:fs/promises'

@@ -1,12 +1,14 @@
 /** Reads the settings of several folders, and merges them. */
 
+import { isDeepStrictEqual } from 'node:util'
 import type { Key } from '../../base/key.ts'
+import { isMarkerKey } from '../../base/marker-keys.ts'
 import type { KeyValue } from '../../codec/generated/mvccpb.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
 import { byKey, type FileEntry } from '../../transfer/file-keys.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { wirePrefix } from '../key-pages.ts'
-import { RangeCache } from '../range-cache.ts'
+import { RangeCache, type CacheUpdate } from '../range-cache.ts'
 
 export interface FolderState {
   readonly revision: number
@@ -18,27 +20,55 @@ export interface FolderState {
   readonly refused?: string | undefined
 }
 
-export class FolderCache extends RangeCache<FileEntry & { modRevision: number }> {
+interface Setting extends FileEntry {
+  readonly type: 'setting'
+  readonly modRevision: number
+}
+
+/** See marker-keys.ts. */
+interface Marker {
+  readonly type: 'writing' | 'done'
+}
+
+export class FolderCache extends RangeCache<Setting | Marker> {
   constructor(client: EtcdClient, folders: readonly Key[]) {
     const sources = folders.map((folder) => ({
       range: wirePrefix(folder),
-      parse: ({ key, value, lease, modRevision }: KeyValue) => {
+      parse: ({ key, value, lease, modRevision }: KeyValue): Setting | Marker | undefined => {
         // Locks and instances come and go with their leases, and are not settings.
-        if (lease !== 0n) return undefined
+        if (lease !== 0n && !isMarkerKey(key)) return undefined
+        if (lease !== 0n) return { type: value.length === 0 ? 'writing' : 'done' }
         const text = Buffer.from(value).toString('latin1') as Bytes
-        return { key: key.slice(folder.length) as Bytes, value: text, modRevision }
+        return { type: 'setting', key: key.slice(folder.length) as Bytes, value: text, modRevision }
       },
     }))
     super(client, sources)
   }
 
-  /** `lastPut` covers a put whose key has been deleted since. */
-  state(revision: number, lastPut = 0): FolderState {
+  /**
+   * Returns undefined while a write is under way. `lastPut` covers a put whose key has been deleted
+   * since.
+   */
+  state(revision: number, lastPut = 0): FolderState | undefined {
     const { values } = this
-    const layers = values.map((all) => all.map(({ key, value }) => ({ key, value })).sort(byKey))
-    const writtenAt = values.flat().reduce((last, one) => Math.max(last, one.modRevision), lastPut)
+    if (values.some((all) => all.some(({ type }) => type === 'writing'))) return undefined
+    const settings = values.map((all) => all.filter((one) => one.type === 'setting'))
+    const layers = settings.map((all) => all.map(({ key, value }) => ({ key, value })).sort(byKey))
+    const writtenAt = settings
+      .flat()
+      .reduce((last, one) => Math.max(last, one.modRevision), lastPut)
     return { revision, layers, writtenAt }
   }
+}
+
+/** Whether a revision has removed the markers of a write that was not complete. */
+export function abandonsWrite({ changes }: CacheUpdate<Setting | Marker>): boolean {
+  const isRemoval = changes.every(({ type }) => type === 'removed')
+  return isRemoval && changes.some(({ value }) => value.type === 'writing')
+}
+
+export function hasSameLayers(one: FolderState, other: FolderState): boolean {
+  return isDeepStrictEqual(one.layers, other.layers)
 }
 
 /** Returns the keys in order. A later layer's key replaces the same key, as in `quorate export`. */

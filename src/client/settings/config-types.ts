@@ -22,8 +22,12 @@ export interface ConfigOptions<Value, Key = string> extends SharedOptions<Key> {
   readonly schema?: ConfigSchema<Value> | undefined
   /** Keeps the last good state, so that the program can start while the cluster is down. */
   readonly cacheFile?: string | undefined
-  /** The layers that may be empty at the start. Any other empty one is taken for a misspelling. */
+  /** The layers that may be empty. Any other empty one is taken for a mistake. */
   readonly optional?: readonly Key[] | undefined
+  /** Makes every folder optional, so that a deleted folder arrives as empty settings. */
+  readonly allowEmpty?: boolean | undefined
+  /** Names this program in `quorate watchers` and `apply --wait`. Defaults to the host's name. */
+  readonly name?: string | undefined
   /** Called once for each revision that changes the folder; not for the first value. */
   readonly onChange?: ((value: Value, previous: Value) => void) | undefined
   /**

@@ -7,8 +7,8 @@ import { nested, type Nested } from '../../transfer/value-tree.ts'
 
 export interface ParsedConfig {
   readonly value: unknown
-  /** The keys that are named like documents. One that does not parse stays text. */
-  readonly documents: ReadonlyMap<string, 'parsed' | 'text'>
+  /** The keys that are named like documents, each with the reason if it does not parse. */
+  readonly documents: ReadonlyMap<string, string | undefined>
 }
 
 /**
@@ -19,7 +19,8 @@ export async function configValue(entries: readonly FileEntry[]): Promise<Parsed
   const yaml = entries.some(({ key }) => namedSyntax(key) === 'yaml')
     ? await import('../../transfer/yaml-document.ts')
     : undefined
-  const documents = new Map<string, 'parsed' | 'text'>()
+  const documents = new Map<string, string | undefined>()
+  const failures: [path: string, text: string, error: unknown][] = []
   const parse = (path: string, text: string): unknown => {
     if (!yaml || namedSyntax(path) !== 'yaml') return JSON.parse(text.replace(/^\ufeff/, ''))
     return yaml.parseYamlDocument(text)
@@ -31,11 +32,10 @@ export async function configValue(entries: readonly FileEntry[]): Promise<Parsed
     if (syntaxInFolder(path, text) === undefined) return text
     try {
       const value = parse(path, text)
-      if (isNamed) documents.set(path, 'parsed')
+      if (isNamed) documents.set(path, undefined)
       return value
-    } catch {
-      // The parser's message is dropped, because it quotes the value, which may be a secret.
-      if (isNamed) documents.set(path, 'text')
+    } catch (error) {
+      if (isNamed) failures.push([path, text, error])
       return text
     }
   }
@@ -47,5 +47,10 @@ export async function configValue(entries: readonly FileEntry[]): Promise<Parsed
     })
     return Object.fromEntries(fields)
   }
-  return { value: objectOf('', nested(entries)), documents }
+  const value = objectOf('', nested(entries))
+  for (const [path, text, error] of failures) {
+    const { jsonProblem, yamlProblem } = await import('./syntax-problems.ts')
+    documents.set(path, namedSyntax(path) === 'json' ? jsonProblem(text) : yamlProblem(error))
+  }
+  return { value, documents }
 }

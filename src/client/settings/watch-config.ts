@@ -1,11 +1,15 @@
 /** `watchConfig`: folders of keys as an object that is always current. */
 
 import type { AnyKey } from '../cluster-address.ts'
-import { entryOptions } from '../library/entry-options.ts'
+import { entryOptions, type EntryOptions } from '../library/entry-options.ts'
 import { asText } from '../library/key-text.ts'
 import { refuseExtra } from '../library/option-check.ts'
 import { ConfigFollower } from './config-follower.ts'
+import { ConfigHolder } from './config-holder.ts'
 import type { ConfigOptions, WatchedConfig } from './config-types.ts'
+import type { FollowerOptions } from './follower-types.ts'
+
+const OWN_OPTIONS = ['schema', 'cacheFile', 'optional', 'allowEmpty', 'name', 'onChange']
 
 /**
  * Resolves with the first good value: the cluster's, or else that of the cache file. It then
@@ -17,26 +21,44 @@ export async function watchConfig<Value = Record<string, unknown>>(
   options: ConfigOptions<Value, AnyKey> = {},
 ): Promise<WatchedConfig<Value>> {
   refuseExtra('watchConfig', arguments[2])
-  const entry = entryOptions(options, ['schema', 'cacheFile', 'optional', 'onChange'])
-  const folders = foldersOf(prefix)
-  if (folders.length === 0) throw new TypeError('watchConfig needs at least one folder')
-  const follower = new ConfigFollower(folders, foldersOf(entry.options.optional ?? []), entry)
+  const entry = entryOptions(options, OWN_OPTIONS)
+  const following = followerOptions(foldersOf(prefix), entry)
+  const holder = new ConfigHolder(entry.options, (problem) => follower.warn(problem))
+  const follower: ConfigFollower = new ConfigFollower(following, holder)
   const close = (): Promise<void> => follower.close()
-  try {
-    await follower.start()
-  } catch (error) {
-    await close()
-    throw error
-  }
+  await follower.start()
+  const isEmpty = holder.current?.state.layers.every((layer) => layer.length === 0)
+  if (isEmpty && following.optional.length === 0) follower.warn('the folder has no settings')
   return {
     get value() {
-      return follower.current?.value as Value
+      return holder.current?.value as Value
     },
     get revision() {
-      return follower.current?.revision ?? 0
+      return holder.current?.state.revision ?? 0
     },
     close,
     [Symbol.asyncDispose]: close,
+  }
+}
+
+function followerOptions<Value>(
+  prefixes: readonly string[],
+  { options, connection, names }: EntryOptions<ConfigOptions<Value, AnyKey>>,
+): FollowerOptions {
+  if (prefixes.length === 0) throw new TypeError('watchConfig needs at least one folder')
+  const { cacheFile, name, onProblem = (problem) => process.emitWarning(problem) } = options
+  const optional = options.allowEmpty === true ? prefixes : foldersOf(options.optional ?? [])
+  return {
+    connection,
+    folders: prefixes.map((folder) => names.key(folder)),
+    optional: optional.map((folder) => names.key(folder)),
+    emptyAdvice: prefixes.length > 1 ? 'list it in the option "optional"' : 'set "allowEmpty"',
+    // An empty object is plain to see, but settings without one layer would look complete.
+    startsEmpty: prefixes.length === 1,
+    appliesEachRevision: true,
+    cacheFile,
+    name: name === undefined ? name : asText(name, 'the option "name"'),
+    onProblem,
   }
 }
 

@@ -496,6 +496,7 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [1, 'key', 'bytes'],
     [2, 'is_folder', 'bool'],
     [3, 'after', 'bytes'],
+    [4, 'with_keys', 'bool'],
   ],
   'settingspb.SchemasResponse': [
     [1, 'schemas', 'settingspb.PatternSchema', 'repeated'],
@@ -505,12 +506,20 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [1, 'pattern', 'bytes'],
     [2, 'text', 'string'],
   ],
-  'settingspb.WatchersRequest': [[1, 'key', 'bytes']],
+  'settingspb.WatchersRequest': [
+    [1, 'key', 'bytes'],
+    [2, 'range_end', 'bytes'],
+    [3, 'revision', 'int64'],
+  ],
   'settingspb.WatchersResponse': [
     [1, 'revision', 'int64'],
     [2, 'watches', 'settingspb.KeyWatch', 'repeated'],
     [3, 'count', 'uint64'],
     [4, 'missing', 'settingspb.MissingMember', 'repeated'],
+    [5, 'follower_count', 'uint64'],
+    [6, 'keeps_reports', 'bool'],
+    [7, 'older_members', 'string', 'repeated'],
+    [8, 'is_settling', 'bool'],
   ],
   'settingspb.KeyWatch': [
     [1, 'member', 'string'],
@@ -520,6 +529,21 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [5, 'range_end', 'bytes'],
     [6, 'is_current', 'bool'],
     [7, 'purpose', 'string'],
+    [8, 'report', 'settingspb.FollowerReport'],
+    [9, 'ranges', 'settingspb.WatchedRange', 'repeated'],
+  ],
+  'settingspb.FollowerReport': [
+    [1, 'id', 'string'],
+    [2, 'sequence', 'uint64'],
+    [3, 'name', 'string'],
+    [4, 'considered', 'int64'],
+    [5, 'applied', 'int64'],
+    [6, 'rejected', 'int64'],
+    [7, 'reason', 'string'],
+  ],
+  'settingspb.WatchedRange': [
+    [1, 'key', 'bytes'],
+    [2, 'range_end', 'bytes'],
   ],
   'usagepb.SizesRequest': [
     [1, 'key', 'bytes'],

@@ -2560,6 +2560,7 @@ export interface ReportRequest {
   readonly withMemoryHistory: boolean
   readonly withMetrics: boolean
   readonly withSlowRequests: boolean
+  readonly rangeEnd: Key
 }
 
 export interface ReportRequestInput {
@@ -2571,6 +2572,7 @@ export interface ReportRequestInput {
   withMemoryHistory?: boolean | undefined
   withMetrics?: boolean | undefined
   withSlowRequests?: boolean | undefined
+  rangeEnd?: Key | undefined
 }
 
 export function readReportRequest(reader: Reader): ReportRequest {
@@ -2582,6 +2584,7 @@ export function readReportRequest(reader: Reader): ReportRequest {
   let withMemoryHistory = false
   let withMetrics = false
   let withSlowRequests = false
+  let rangeEnd = '' as Key
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2612,6 +2615,9 @@ export function readReportRequest(reader: Reader): ReportRequest {
       case 0x40:
         withSlowRequests = reader.bool()
         break
+      case 0x4a:
+        rangeEnd = reader.key()
+        break
       default:
         reader.skip(tag)
     }
@@ -2625,6 +2631,7 @@ export function readReportRequest(reader: Reader): ReportRequest {
     withMemoryHistory,
     withMetrics,
     withSlowRequests,
+    rangeEnd,
   }
 }
 
@@ -2638,6 +2645,7 @@ export function sizeOfReportRequest(message: ReportRequestInput): number {
     withMemoryHistory,
     withMetrics,
     withSlowRequests,
+    rangeEnd,
   } = message
   let size = 0
   if (leases !== undefined) {
@@ -2664,6 +2672,9 @@ export function sizeOfReportRequest(message: ReportRequestInput): number {
   if (withSlowRequests === true) {
     size += 1 + 1
   }
+  if (rangeEnd !== undefined && rangeEnd.length !== 0) {
+    size += 1 + sizeOfDelimited(rangeEnd.length)
+  }
   return size
 }
 
@@ -2681,8 +2692,13 @@ export function writeReportRequest(
     withMemoryHistory,
     withMetrics,
     withSlowRequests,
+    rangeEnd,
   } = message
   let pos = end
+  if (rangeEnd !== undefined && rangeEnd.length !== 0) {
+    pos = writeKey(buffer, pos, rangeEnd)
+    buffer[--pos] = 0x4a
+  }
   if (withSlowRequests === true) {
     buffer[--pos] = 1
     buffer[--pos] = 0x40
@@ -2823,6 +2839,9 @@ export interface MemberReport {
   readonly memoryHistory: readonly MemoryReport[]
   readonly metrics: string
   readonly slowRequests: string
+  readonly keepsReports: boolean
+  readonly followerCount: number
+  readonly isSettling: boolean
 }
 
 export interface MemberReportInput {
@@ -2849,6 +2868,9 @@ export interface MemberReportInput {
   memoryHistory?: readonly MemoryReportInput[] | undefined
   metrics?: string | undefined
   slowRequests?: string | undefined
+  keepsReports?: boolean | undefined
+  followerCount?: number | undefined
+  isSettling?: boolean | undefined
 }
 
 export function readMemberReport(reader: Reader): MemberReport {
@@ -2875,6 +2897,9 @@ export function readMemberReport(reader: Reader): MemberReport {
   const memoryHistory: MemoryReport[] = []
   let metrics = ''
   let slowRequests = ''
+  let keepsReports = false
+  let followerCount = 0
+  let isSettling = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2971,6 +2996,15 @@ export function readMemberReport(reader: Reader): MemberReport {
       case 0xd2:
         slowRequests = reader.string()
         break
+      case 0xd8:
+        keepsReports = reader.bool()
+        break
+      case 0xe0:
+        followerCount = reader.uint64()
+        break
+      case 0xe8:
+        isSettling = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
@@ -2999,6 +3033,9 @@ export function readMemberReport(reader: Reader): MemberReport {
     memoryHistory,
     metrics,
     slowRequests,
+    keepsReports,
+    followerCount,
+    isSettling,
   }
 }
 
@@ -3027,6 +3064,9 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
     memoryHistory,
     metrics,
     slowRequests,
+    keepsReports,
+    followerCount,
+    isSettling,
   } = message
   let size = 0
   if (release !== undefined && release.length !== 0) {
@@ -3098,6 +3138,15 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
   if (slowRequests !== undefined && slowRequests.length !== 0) {
     size += 2 + sizeOfString(slowRequests)
   }
+  if (keepsReports === true) {
+    size += 2 + 1
+  }
+  if (followerCount !== undefined && followerCount !== 0) {
+    size += 2 + sizeOfInt(followerCount)
+  }
+  if (isSettling === true) {
+    size += 2 + 1
+  }
   return size
 }
 
@@ -3126,8 +3175,26 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
     memoryHistory,
     metrics,
     slowRequests,
+    keepsReports,
+    followerCount,
+    isSettling,
   } = message
   let pos = end
+  if (isSettling === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x01
+    buffer[--pos] = 0xe8
+  }
+  if (followerCount !== undefined && followerCount !== 0) {
+    pos = writeInt(buffer, pos, followerCount)
+    buffer[--pos] = 0x01
+    buffer[--pos] = 0xe0
+  }
+  if (keepsReports === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x01
+    buffer[--pos] = 0xd8
+  }
   if (slowRequests !== undefined && slowRequests.length !== 0) {
     pos = writeString(buffer, pos, slowRequests)
     buffer[--pos] = 0x01

@@ -5,9 +5,11 @@ import {
   NO_BYTES,
   Reader,
   finish,
+  sizeOfBigint,
   sizeOfDelimited,
   sizeOfInt,
   sizeOfString,
+  writeBigint,
   writeBytes,
   writeInt,
   writeKey,
@@ -383,18 +385,21 @@ export interface SchemasRequest {
   readonly key: Key
   readonly isFolder: boolean
   readonly after: Uint8Array
+  readonly withKeys: boolean
 }
 
 export interface SchemasRequestInput {
   key?: Key | undefined
   isFolder?: boolean | undefined
   after?: Uint8Array | undefined
+  withKeys?: boolean | undefined
 }
 
 export function readSchemasRequest(reader: Reader): SchemasRequest {
   let key = '' as Key
   let isFolder = false
   let after: Uint8Array = NO_BYTES
+  let withKeys = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -407,15 +412,18 @@ export function readSchemasRequest(reader: Reader): SchemasRequest {
       case 0x1a:
         after = reader.view()
         break
+      case 0x20:
+        withKeys = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { key, isFolder, after }
+  return { key, isFolder, after, withKeys }
 }
 
 export function sizeOfSchemasRequest(message: SchemasRequestInput): number {
-  const { key, isFolder, after } = message
+  const { key, isFolder, after, withKeys } = message
   let size = 0
   if (key !== undefined && key.length !== 0) {
     size += 1 + sizeOfDelimited(key.length)
@@ -426,6 +434,9 @@ export function sizeOfSchemasRequest(message: SchemasRequestInput): number {
   if (after !== undefined && after.length !== 0) {
     size += 1 + sizeOfDelimited(after.length)
   }
+  if (withKeys === true) {
+    size += 1 + 1
+  }
   return size
 }
 
@@ -434,8 +445,12 @@ export function writeSchemasRequest(
   end: number,
   message: SchemasRequestInput,
 ): number {
-  const { key, isFolder, after } = message
+  const { key, isFolder, after, withKeys } = message
   let pos = end
+  if (withKeys === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x20
+  }
   if (after !== undefined && after.length !== 0) {
     pos = writeBytes(buffer, pos, after)
     buffer[--pos] = 0x1a
@@ -783,32 +798,50 @@ export type MissingMember_Reason = number
 
 export interface WatchersRequest {
   readonly key: Key
+  readonly rangeEnd: Key
+  readonly revision: number
 }
 
 export interface WatchersRequestInput {
   key?: Key | undefined
+  rangeEnd?: Key | undefined
+  revision?: number | undefined
 }
 
 export function readWatchersRequest(reader: Reader): WatchersRequest {
   let key = '' as Key
+  let rangeEnd = '' as Key
+  let revision = 0
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x0a:
         key = reader.key()
         break
+      case 0x12:
+        rangeEnd = reader.key()
+        break
+      case 0x18:
+        revision = reader.int64()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { key }
+  return { key, rangeEnd, revision }
 }
 
 export function sizeOfWatchersRequest(message: WatchersRequestInput): number {
-  const { key } = message
+  const { key, rangeEnd, revision } = message
   let size = 0
   if (key !== undefined && key.length !== 0) {
     size += 1 + sizeOfDelimited(key.length)
+  }
+  if (rangeEnd !== undefined && rangeEnd.length !== 0) {
+    size += 1 + sizeOfDelimited(rangeEnd.length)
+  }
+  if (revision !== undefined && revision !== 0) {
+    size += 1 + sizeOfInt(revision)
   }
   return size
 }
@@ -818,8 +851,16 @@ export function writeWatchersRequest(
   end: number,
   message: WatchersRequestInput,
 ): number {
-  const { key } = message
+  const { key, rangeEnd, revision } = message
   let pos = end
+  if (revision !== undefined && revision !== 0) {
+    pos = writeInt(buffer, pos, revision)
+    buffer[--pos] = 0x18
+  }
+  if (rangeEnd !== undefined && rangeEnd.length !== 0) {
+    pos = writeKey(buffer, pos, rangeEnd)
+    buffer[--pos] = 0x12
+  }
   if (key !== undefined && key.length !== 0) {
     pos = writeKey(buffer, pos, key)
     buffer[--pos] = 0x0a
@@ -842,6 +883,10 @@ export interface WatchersResponse {
   readonly watches: readonly KeyWatch[]
   readonly count: number
   readonly missing: readonly MissingMember[]
+  readonly followerCount: number
+  readonly keepsReports: boolean
+  readonly olderMembers: readonly string[]
+  readonly isSettling: boolean
 }
 
 export interface WatchersResponseInput {
@@ -849,6 +894,10 @@ export interface WatchersResponseInput {
   watches?: readonly KeyWatchInput[] | undefined
   count?: number | undefined
   missing?: readonly MissingMemberInput[] | undefined
+  followerCount?: number | undefined
+  keepsReports?: boolean | undefined
+  olderMembers?: readonly string[] | undefined
+  isSettling?: boolean | undefined
 }
 
 export function readWatchersResponse(reader: Reader): WatchersResponse {
@@ -856,6 +905,10 @@ export function readWatchersResponse(reader: Reader): WatchersResponse {
   const watches: KeyWatch[] = []
   let count = 0
   const missing: MissingMember[] = []
+  let followerCount = 0
+  let keepsReports = false
+  const olderMembers: string[] = []
+  let isSettling = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -877,15 +930,45 @@ export function readWatchersResponse(reader: Reader): WatchersResponse {
         reader.leave(outer)
         break
       }
+      case 0x28:
+        followerCount = reader.uint64()
+        break
+      case 0x30:
+        keepsReports = reader.bool()
+        break
+      case 0x3a:
+        olderMembers.push(reader.string())
+        break
+      case 0x40:
+        isSettling = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { revision, watches, count, missing }
+  return {
+    revision,
+    watches,
+    count,
+    missing,
+    followerCount,
+    keepsReports,
+    olderMembers,
+    isSettling,
+  }
 }
 
 export function sizeOfWatchersResponse(message: WatchersResponseInput): number {
-  const { revision, watches, count, missing } = message
+  const {
+    revision,
+    watches,
+    count,
+    missing,
+    followerCount,
+    keepsReports,
+    olderMembers,
+    isSettling,
+  } = message
   let size = 0
   if (revision !== undefined && revision !== 0) {
     size += 1 + sizeOfInt(revision)
@@ -899,6 +982,18 @@ export function sizeOfWatchersResponse(message: WatchersResponseInput): number {
   if (missing !== undefined) {
     for (const value of missing) size += 1 + sizeOfDelimited(sizeOfMissingMember(value))
   }
+  if (followerCount !== undefined && followerCount !== 0) {
+    size += 1 + sizeOfInt(followerCount)
+  }
+  if (keepsReports === true) {
+    size += 1 + 1
+  }
+  if (olderMembers !== undefined) {
+    for (const value of olderMembers) size += 1 + sizeOfString(value)
+  }
+  if (isSettling === true) {
+    size += 1 + 1
+  }
   return size
 }
 
@@ -907,8 +1002,36 @@ export function writeWatchersResponse(
   end: number,
   message: WatchersResponseInput,
 ): number {
-  const { revision, watches, count, missing } = message
+  const {
+    revision,
+    watches,
+    count,
+    missing,
+    followerCount,
+    keepsReports,
+    olderMembers,
+    isSettling,
+  } = message
   let pos = end
+  if (isSettling === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x40
+  }
+  if (olderMembers !== undefined) {
+    for (let i = olderMembers.length - 1; i >= 0; i--) {
+      const value = olderMembers[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x3a
+    }
+  }
+  if (keepsReports === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x30
+  }
+  if (followerCount !== undefined && followerCount !== 0) {
+    pos = writeInt(buffer, pos, followerCount)
+    buffer[--pos] = 0x28
+  }
   if (missing !== undefined) {
     for (let i = missing.length - 1; i >= 0; i--) {
       const value = missing[i]!
@@ -958,6 +1081,8 @@ export interface KeyWatch {
   readonly rangeEnd: Key
   readonly isCurrent: boolean
   readonly purpose: string
+  readonly report: FollowerReport | undefined
+  readonly ranges: readonly WatchedRange[]
 }
 
 export interface KeyWatchInput {
@@ -968,6 +1093,8 @@ export interface KeyWatchInput {
   rangeEnd?: Key | undefined
   isCurrent?: boolean | undefined
   purpose?: string | undefined
+  report?: FollowerReportInput | undefined
+  ranges?: readonly WatchedRangeInput[] | undefined
 }
 
 export function readKeyWatch(reader: Reader): KeyWatch {
@@ -978,6 +1105,8 @@ export function readKeyWatch(reader: Reader): KeyWatch {
   let rangeEnd = '' as Key
   let isCurrent = false
   let purpose = ''
+  let report: FollowerReport | undefined
+  const ranges: WatchedRange[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1002,15 +1131,27 @@ export function readKeyWatch(reader: Reader): KeyWatch {
       case 0x3a:
         purpose = reader.string()
         break
+      case 0x42: {
+        const outer = reader.enter()
+        report = readFollowerReport(reader)
+        reader.leave(outer)
+        break
+      }
+      case 0x4a: {
+        const outer = reader.enter()
+        ranges.push(readWatchedRange(reader))
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
   }
-  return { member, address, user, key, rangeEnd, isCurrent, purpose }
+  return { member, address, user, key, rangeEnd, isCurrent, purpose, report, ranges }
 }
 
 export function sizeOfKeyWatch(message: KeyWatchInput): number {
-  const { member, address, user, key, rangeEnd, isCurrent, purpose } = message
+  const { member, address, user, key, rangeEnd, isCurrent, purpose, report, ranges } = message
   let size = 0
   if (member !== undefined && member.length !== 0) {
     size += 1 + sizeOfString(member)
@@ -1033,12 +1174,35 @@ export function sizeOfKeyWatch(message: KeyWatchInput): number {
   if (purpose !== undefined && purpose.length !== 0) {
     size += 1 + sizeOfString(purpose)
   }
+  if (report !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfFollowerReport(report))
+  }
+  if (ranges !== undefined) {
+    for (const value of ranges) size += 1 + sizeOfDelimited(sizeOfWatchedRange(value))
+  }
   return size
 }
 
 export function writeKeyWatch(buffer: Buffer, end: number, message: KeyWatchInput): number {
-  const { member, address, user, key, rangeEnd, isCurrent, purpose } = message
+  const { member, address, user, key, rangeEnd, isCurrent, purpose, report, ranges } = message
   let pos = end
+  if (ranges !== undefined) {
+    for (let i = ranges.length - 1; i >= 0; i--) {
+      const value = ranges[i]!
+      {
+        const start = writeWatchedRange(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x4a
+      }
+    }
+  }
+  if (report !== undefined) {
+    {
+      const start = writeFollowerReport(buffer, pos, report)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x42
+    }
+  }
   if (purpose !== undefined && purpose.length !== 0) {
     pos = writeString(buffer, pos, purpose)
     buffer[--pos] = 0x3a
@@ -1078,6 +1242,343 @@ export function encodeKeyWatch(message: KeyWatchInput): Uint8Array {
   const size = sizeOfKeyWatch(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeKeyWatch(buffer, size, message))
+}
+
+export interface WatchedRange {
+  readonly key: Key
+  readonly rangeEnd: Key
+}
+
+export interface WatchedRangeInput {
+  key?: Key | undefined
+  rangeEnd?: Key | undefined
+}
+
+export function readWatchedRange(reader: Reader): WatchedRange {
+  let key = '' as Key
+  let rangeEnd = '' as Key
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        key = reader.key()
+        break
+      case 0x12:
+        rangeEnd = reader.key()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { key, rangeEnd }
+}
+
+export function sizeOfWatchedRange(message: WatchedRangeInput): number {
+  const { key, rangeEnd } = message
+  let size = 0
+  if (key !== undefined && key.length !== 0) {
+    size += 1 + sizeOfDelimited(key.length)
+  }
+  if (rangeEnd !== undefined && rangeEnd.length !== 0) {
+    size += 1 + sizeOfDelimited(rangeEnd.length)
+  }
+  return size
+}
+
+export function writeWatchedRange(buffer: Buffer, end: number, message: WatchedRangeInput): number {
+  const { key, rangeEnd } = message
+  let pos = end
+  if (rangeEnd !== undefined && rangeEnd.length !== 0) {
+    pos = writeKey(buffer, pos, rangeEnd)
+    buffer[--pos] = 0x12
+  }
+  if (key !== undefined && key.length !== 0) {
+    pos = writeKey(buffer, pos, key)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeWatchedRange(bytes: Uint8Array): WatchedRange {
+  return readWatchedRange(new Reader(bytes))
+}
+
+export function encodeWatchedRange(message: WatchedRangeInput): Uint8Array {
+  const size = sizeOfWatchedRange(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeWatchedRange(buffer, size, message))
+}
+
+export interface ReportingRequest {
+  readonly cancelRequest: ReportCancellation | undefined
+  readonly report: FollowerReport | undefined
+}
+
+export interface ReportingRequestInput {
+  cancelRequest?: ReportCancellationInput | undefined
+  report?: FollowerReportInput | undefined
+}
+
+export function readReportingRequest(reader: Reader): ReportingRequest {
+  let cancelRequest: ReportCancellation | undefined
+  let report: FollowerReport | undefined
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x12: {
+        const outer = reader.enter()
+        cancelRequest = readReportCancellation(reader)
+        reader.leave(outer)
+        break
+      }
+      case 0x322: {
+        const outer = reader.enter()
+        report = readFollowerReport(reader)
+        reader.leave(outer)
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { cancelRequest, report }
+}
+
+export function sizeOfReportingRequest(message: ReportingRequestInput): number {
+  const { cancelRequest, report } = message
+  let size = 0
+  if (cancelRequest !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfReportCancellation(cancelRequest))
+  }
+  if (report !== undefined) {
+    size += 2 + sizeOfDelimited(sizeOfFollowerReport(report))
+  }
+  return size
+}
+
+export function writeReportingRequest(
+  buffer: Buffer,
+  end: number,
+  message: ReportingRequestInput,
+): number {
+  const { cancelRequest, report } = message
+  let pos = end
+  if (report !== undefined) {
+    {
+      const start = writeFollowerReport(buffer, pos, report)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x06
+      buffer[--pos] = 0xa2
+    }
+  }
+  if (cancelRequest !== undefined) {
+    {
+      const start = writeReportCancellation(buffer, pos, cancelRequest)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x12
+    }
+  }
+  return pos
+}
+
+export function decodeReportingRequest(bytes: Uint8Array): ReportingRequest {
+  return readReportingRequest(new Reader(bytes))
+}
+
+export function encodeReportingRequest(message: ReportingRequestInput): Uint8Array {
+  const size = sizeOfReportingRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeReportingRequest(buffer, size, message))
+}
+
+export interface ReportCancellation {
+  readonly watchId: bigint
+}
+
+export interface ReportCancellationInput {
+  watchId?: bigint | undefined
+}
+
+export function readReportCancellation(reader: Reader): ReportCancellation {
+  let watchId = 0n
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        watchId = reader.bigint()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { watchId }
+}
+
+export function sizeOfReportCancellation(message: ReportCancellationInput): number {
+  const { watchId } = message
+  let size = 0
+  if (watchId !== undefined && watchId !== 0n) {
+    size += 1 + sizeOfBigint(watchId)
+  }
+  return size
+}
+
+export function writeReportCancellation(
+  buffer: Buffer,
+  end: number,
+  message: ReportCancellationInput,
+): number {
+  const { watchId } = message
+  let pos = end
+  if (watchId !== undefined && watchId !== 0n) {
+    pos = writeBigint(buffer, pos, watchId)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeReportCancellation(bytes: Uint8Array): ReportCancellation {
+  return readReportCancellation(new Reader(bytes))
+}
+
+export function encodeReportCancellation(message: ReportCancellationInput): Uint8Array {
+  const size = sizeOfReportCancellation(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeReportCancellation(buffer, size, message))
+}
+
+export interface FollowerReport {
+  readonly id: string
+  readonly sequence: number
+  readonly name: string
+  readonly considered: number
+  readonly applied: number
+  readonly rejected: number
+  readonly reason: string
+}
+
+export interface FollowerReportInput {
+  id?: string | undefined
+  sequence?: number | undefined
+  name?: string | undefined
+  considered?: number | undefined
+  applied?: number | undefined
+  rejected?: number | undefined
+  reason?: string | undefined
+}
+
+export function readFollowerReport(reader: Reader): FollowerReport {
+  let id = ''
+  let sequence = 0
+  let name = ''
+  let considered = 0
+  let applied = 0
+  let rejected = 0
+  let reason = ''
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        id = reader.string()
+        break
+      case 0x10:
+        sequence = reader.uint64()
+        break
+      case 0x1a:
+        name = reader.string()
+        break
+      case 0x20:
+        considered = reader.int64()
+        break
+      case 0x28:
+        applied = reader.int64()
+        break
+      case 0x30:
+        rejected = reader.int64()
+        break
+      case 0x3a:
+        reason = reader.string()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { id, sequence, name, considered, applied, rejected, reason }
+}
+
+export function sizeOfFollowerReport(message: FollowerReportInput): number {
+  const { id, sequence, name, considered, applied, rejected, reason } = message
+  let size = 0
+  if (id !== undefined && id.length !== 0) {
+    size += 1 + sizeOfString(id)
+  }
+  if (sequence !== undefined && sequence !== 0) {
+    size += 1 + sizeOfInt(sequence)
+  }
+  if (name !== undefined && name.length !== 0) {
+    size += 1 + sizeOfString(name)
+  }
+  if (considered !== undefined && considered !== 0) {
+    size += 1 + sizeOfInt(considered)
+  }
+  if (applied !== undefined && applied !== 0) {
+    size += 1 + sizeOfInt(applied)
+  }
+  if (rejected !== undefined && rejected !== 0) {
+    size += 1 + sizeOfInt(rejected)
+  }
+  if (reason !== undefined && reason.length !== 0) {
+    size += 1 + sizeOfString(reason)
+  }
+  return size
+}
+
+export function writeFollowerReport(
+  buffer: Buffer,
+  end: number,
+  message: FollowerReportInput,
+): number {
+  const { id, sequence, name, considered, applied, rejected, reason } = message
+  let pos = end
+  if (reason !== undefined && reason.length !== 0) {
+    pos = writeString(buffer, pos, reason)
+    buffer[--pos] = 0x3a
+  }
+  if (rejected !== undefined && rejected !== 0) {
+    pos = writeInt(buffer, pos, rejected)
+    buffer[--pos] = 0x30
+  }
+  if (applied !== undefined && applied !== 0) {
+    pos = writeInt(buffer, pos, applied)
+    buffer[--pos] = 0x28
+  }
+  if (considered !== undefined && considered !== 0) {
+    pos = writeInt(buffer, pos, considered)
+    buffer[--pos] = 0x20
+  }
+  if (name !== undefined && name.length !== 0) {
+    pos = writeString(buffer, pos, name)
+    buffer[--pos] = 0x1a
+  }
+  if (sequence !== undefined && sequence !== 0) {
+    pos = writeInt(buffer, pos, sequence)
+    buffer[--pos] = 0x10
+  }
+  if (id !== undefined && id.length !== 0) {
+    pos = writeString(buffer, pos, id)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeFollowerReport(bytes: Uint8Array): FollowerReport {
+  return readFollowerReport(new Reader(bytes))
+}
+
+export function encodeFollowerReport(message: FollowerReportInput): Uint8Array {
+  const size = sizeOfFollowerReport(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeFollowerReport(buffer, size, message))
 }
 
 /** The names of the package's services. */

@@ -63,6 +63,14 @@ export class ConsoleRequest {
     throw invalidArgument(`${name} must be a positive integer`)
   }
 
+  /** Returns a lease's ID, which is in decimal digits, or undefined if the field is absent. */
+  lease(name: string): bigint | undefined {
+    const text = this.#fields[name]
+    if (text === undefined) return undefined
+    if (typeof text === 'string' && /^\d{1,19}$/.test(text)) return BigInt.asIntN(64, BigInt(text))
+    throw invalidArgument(`${name} must be the ID of a lease`)
+  }
+
   integers(name: string): readonly number[] {
     const value = this.#fields[name] ?? []
     if (Array.isArray(value) && value.every(isPositiveInteger)) return value

@@ -16,6 +16,7 @@ import type { ConsolePath } from '../../server/services/auth/call-permissions.ts
 import type { MemberView } from '../../server/member-view.ts'
 import { unary, type ServiceMethod } from '../../server/services/rpc.ts'
 import type { KeySchemasResponse, WatchersResponse } from '../api-types.ts'
+import { shownReport } from '../../client/settings/follower-reports.ts'
 import { viewDeletion } from './deletion-view.ts'
 import { DiagnosisView } from './diagnosis-view.ts'
 import type { Listening } from './server-facts.ts'
@@ -106,7 +107,12 @@ export class ConsoleService {
         settings.check(await valuesToWrite(this.#ports, request, call), call),
       ),
       own('/quorate.Keys/schemas', async (request, call): Promise<KeySchemasResponse> => {
-        const query = { key: request.key('key'), isFolder: false, after: new Uint8Array() }
+        const query = {
+          key: request.key('key'),
+          isFolder: false,
+          withKeys: false,
+          after: new Uint8Array(),
+        }
         const { schemas, more } = await settings.schemas(query, call)
         const rows = schemas.map(({ pattern, text }) => ({
           pattern: Buffer.from(pattern).toString('base64'),
@@ -115,13 +121,15 @@ export class ConsoleService {
         return { schemas: rows, more }
       }),
       own('/quorate.Keys/watchers', async (request, call): Promise<WatchersResponse> => {
-        const { watches, count, missing } = await settings.watchers(request.key('key'), call)
-        const rows = watches.map(({ member, address, user, purpose, isCurrent }) => ({
+        const query = { key: request.key('key'), rangeEnd: EMPTY_KEY, revision: 0 }
+        const { revision, watches, count, missing } = await settings.watchers(query, call)
+        const rows = watches.map(({ member, address, user, purpose, isCurrent, report }) => ({
           member,
           address,
           user,
           purpose,
           isCurrent,
+          report: report && shownReport(report, revision),
         }))
         return { watches: rows, count, missing: missing.map(({ name }) => name) }
       }),

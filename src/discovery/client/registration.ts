@@ -52,6 +52,7 @@ export class Registration {
   readonly #waiters: (() => void)[] = []
   #lease: KeptLease | undefined
   #check: CheckResult | undefined
+  #isWanted = false
   #isListed = false
   #isDisabled = false
   /** Aborting it starts the next round as soon as the current one has written. */
@@ -90,12 +91,20 @@ export class Registration {
 
   /** Lists an instance that has no check. Resolves after the first attempt. */
   list(): Promise<void> {
+    this.#isWanted = true
     return this.#nextAttempt()
   }
 
   /** Lists the instance while its check passes. Resolves after the first attempt. */
   follow(check: CheckResult): Promise<void> {
     this.#check = check
+    this.#isWanted = check.status === 'passing'
+    return this.#nextAttempt()
+  }
+
+  /** Removes the entry until the next `list` or `follow`. Resolves after the first attempt. */
+  unlist(): Promise<void> {
+    this.#isWanted = false
     return this.#nextAttempt()
   }
 
@@ -157,7 +166,7 @@ export class Registration {
       const check = this.#check
       const outcome = await this.#keys.reconcile({
         lease: lease.id,
-        entry: check?.status === 'critical' ? undefined : valueOfInstance(fields),
+        entry: this.#isWanted ? valueOfInstance(fields) : undefined,
         check: check && valueOfCheck(fields, check),
       })
       if (outcome.type === 'must-revoke') lease.abandon('the check has failed')

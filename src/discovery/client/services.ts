@@ -235,7 +235,8 @@ export function watchService(
   return instanceLists(entryOptions(options, ['name', 'zone', 'datacenter', 'tags', 'meta']))
 }
 
-async function* instanceLists(
+/** `watchService`, for a command that has its connection's options already. */
+export async function* instanceLists(
   entry: EntryOptions<ServiceQuery<AnyKey>>,
 ): ReturnType<typeof watchService> {
   const { options, connection, names } = entry

@@ -3,7 +3,8 @@
  * renew leases through it. The console gathers them, so that every member shows the whole cluster.
  */
 
-import { EMPTY_KEY, type Key } from '../../base/key.ts'
+import { keyRange, type KeyRange } from '../../base/key-range.ts'
+import { EMPTY_KEY } from '../../base/key.ts'
 import type { Clock } from '../../base/ports.ts'
 import type {
   BackupReport,
@@ -53,7 +54,7 @@ export interface MemberReportsPorts {
 /** The parts of a report that cost time or space, and are sent only on request. */
 export type ReportExtra = Extract<keyof ReportRequest, `with${string}`>
 
-const NO_KEY = { key: EMPTY_KEY, keyRevision: 0 }
+const NO_KEY = { key: EMPTY_KEY, rangeEnd: EMPTY_KEY, keyRevision: 0 }
 const PLAIN: ReportRequest = {
   ...NO_KEY,
   leases: [],
@@ -64,20 +65,29 @@ const PLAIN: ReportRequest = {
   withSlowRequests: false,
 }
 const WATCHES_MAX = 1000
+const FOLLOWERS_MAX = 5000
+/** Followers mostly reject a change for the same reason, so only the first ones keep theirs. */
+const REASONS_MAX = 100
+/** A follower tries to reconnect at least once a second. */
+const RECONNECT_MS = 2500
+/** A follower leaves a frozen member after 16 seconds without a response. */
+const GIVE_UP_MS = 18_000
 
 export class MemberReports {
   /** The watch service sets this; it is built later. */
-  watchesOf: (key: Key, revision: number) => KeyWatch[] = () => []
+  watchesOf: (keys: KeyRange, revision: number) => KeyWatch[] = () => []
   /** The jobs of --backup-to set this. */
   backupOf: () => BackupReport | undefined = () => undefined
   readonly #ports: MemberReportsPorts
   readonly #memory: MemoryHistory
   /** When each unreachable member was first found unreachable, on the monotonic clock. */
   #absentSinceMs: ReadonlyMap<MemberId, number> = new Map()
+  #leaderlessAtMs: number
   #release: string | undefined
 
   constructor(ports: MemberReportsPorts) {
     this.#ports = ports
+    this.#leaderlessAtMs = ports.clock.nowMs()
     this.#memory = new MemoryHistory(() => this.#memoryParts(), ports.clock)
   }
 
@@ -111,9 +121,9 @@ export class MemberReports {
   }
 
   async answer(request: ReportRequest): Promise<MemberReport> {
-    const { leases, key, keyRevision } = request
+    const { leases, key, rangeEnd, keyRevision } = request
     const page = request.withMetrics ? await this.#ports.metrics.diagnosticPage() : ''
-    const watches = key === '' ? [] : this.watchesOf(key, keyRevision)
+    const watches = key === '' ? [] : this.watchesOf(keyRange(key, rangeEnd), keyRevision)
     const { applier, raftNode, state, peers, lags, metrics, quotaBackendBytes } = this.#ports
     const { leader, commit, progress } = raftNode.status()
     const { syncs } = metrics.disk
@@ -138,8 +148,9 @@ export class MemberReports {
       })),
       hasSettings: true,
       hasQuotas: true,
-      watches: watches.slice(0, WATCHES_MAX),
-      watchCount: watches.length,
+      keepsReports: true,
+      ...listed(watches),
+      isSettling: this.#ports.clock.nowMs() - this.#leaderlessAtMs < RECONNECT_MS,
       holders: leases.flatMap(({ lease, grantIndex }) => this.#clientOf(lease, grantIndex)),
       jobs: this.#ports.jobs.map(({ report }) => report),
       backup: this.backupOf(),
@@ -157,9 +168,15 @@ export class MemberReports {
     return sinceMs === undefined ? undefined : this.#ports.clock.nowMs() - sinceMs
   }
 
+  /** Whether the followers of a member that does not respond have had the time to move. */
+  isDeserted(id: MemberId): boolean {
+    return (this.absentMs(id) ?? 0) >= (this.#ports.peers.hasExited(id) ? RECONNECT_MS : GIVE_UP_MS)
+  }
+
   tick(): void {
     this.#memory.tick()
     const { applier, raftNode, peers, clock } = this.#ports
+    if (raftNode.leader === NO_MEMBER) this.#leaderlessAtMs = clock.nowMs()
     const absent = applier.membership.members.filter(
       ({ id }) => id !== raftNode.memberId && peers.activeSinceMs(id) === undefined,
     )
@@ -186,4 +203,18 @@ export class MemberReports {
     const client = lease?.grantIndex === grantIndex ? leaseClients.get(lease) : undefined
     return client ? [{ ...client, lease: id, ageMs: Math.round(client.ageMs) }] : []
   }
+}
+
+function listed(
+  all: readonly KeyWatch[],
+): Pick<MemberReport, 'watches' | 'watchCount' | 'followerCount'> {
+  const followers = all.filter(({ report }) => report !== undefined)
+  const others = all.filter(({ report }) => report === undefined)
+  let reasons = 0
+  const bounded = followers.slice(0, FOLLOWERS_MAX).map((watch) => {
+    if (!watch.report?.reason || ++reasons <= REASONS_MAX) return watch
+    return { ...watch, report: { ...watch.report, reason: '' }, ranges: [] }
+  })
+  const watches = [...bounded, ...others.slice(0, WATCHES_MAX)]
+  return { watches, watchCount: all.length, followerCount: followers.length }
 }

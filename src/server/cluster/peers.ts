@@ -85,6 +85,7 @@ export class Peers implements TransportEvents {
   /** Removed ids that have already been handled. */
   readonly #removed = new Set<MemberId>()
   #leaving: Farewell[] = []
+  readonly #exited = new Set<MemberId>()
   /** Members whose URLs were answered by another cluster. */
   readonly #foreign = new Set<MemberId>()
 
@@ -144,6 +145,11 @@ export class Peers implements TransportEvents {
     return this.#ports.transport.activeSinceMs(id)
   }
 
+  /** Whether the member's port has refused connections since it was last reachable. */
+  hasExited(id: MemberId): boolean {
+    return this.#exited.has(id)
+  }
+
   roundTripMs(id: MemberId): number | undefined {
     return this.#ports.transport.roundTripMs(id)
   }
@@ -163,6 +169,7 @@ export class Peers implements TransportEvents {
   tick(): void {
     this.#sender.tick()
     this.#endFarewells()
+    for (const id of this.#exited) if (this.activeSinceMs(id) !== undefined) this.#exited.delete(id)
     const { applier, memberId, raftNode, time } = this.#ports
     if (nameOfLast(raftNode.unappliedConfChanges) !== this.#lastChange) this.updateMembers()
     time.tick({
@@ -296,6 +303,7 @@ export class Peers implements TransportEvents {
   }
 
   onAbsent(id: MemberId): void {
+    this.#exited.add(id)
     this.#ports.raftNode.reportProcessExit(id)
   }
 

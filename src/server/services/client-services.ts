@@ -143,7 +143,7 @@ export class ClientServices {
       clock,
       settings: this.settings,
     })
-    reports.watchesOf = (key, revision) => this.watch.watchesOf(key, revision)
+    reports.watchesOf = (keys, revision) => this.watch.watchesOf(keys, revision)
     this.#kv = newKv(parts, options, access, schemaGuard)
     this.#lease = newLease(parts, options, access)
     this.#recipes = newRecipes(parts, options, this.#kv, this.#lease, access)
@@ -263,7 +263,7 @@ function newKv(
   const forReads = { store, alarms, readIndex, headers, operations, reads, access, clock, onRange }
   return new KvService(
     { ...forReads, proposer, compactor, spaceGuard, schemaGuard, quotaGuard, keyMemory },
-    { maxTxnOps, maxRequestBytes, manyKeys, longestResponseBytes: memory.longestResponseBytes },
+    { maxTxnOps, maxRequestBytes, manyKeys, limits: memory },
   )
 }
 

@@ -99,7 +99,8 @@ function aroundTxn(
   const spy = vi.spyOn(RemoteKeys.prototype, 'txn')
   spy.mockImplementation(function (this: RemoteKeys, request) {
     const send = (): ReturnType<typeof txn> => txn.call(this, request)
-    return ++count === number ? (around(send) as ReturnType<typeof txn>) : send()
+    const isMarker = request.success?.[0]?.request?.case === 'requestPut' && !request.compare
+    return !isMarker && ++count === number ? (around(send) as ReturnType<typeof txn>) : send()
   })
   onTestFinished(() => spy.mockRestore())
 }
@@ -264,7 +265,8 @@ test('says how far it got when it is interrupted, and how to finish', async () =
   interruptFirstTxn()
   const line = `revert /f/ --prefix --rev ${past}`
   const { code, output } = await scene.run(`${line} --yes`)
-  const count = (await scene.count()).toLocaleString('en-US')
+  // The folder's marker stays until its lease expires.
+  const count = ((await scene.count()) - 1).toLocaleString('en-US')
   expect(output).toContain(`To finish: quorate ${line} --endpoints ${scene.endpoints}\n`)
   expect(output).toContain(`stopped after reverting at least ${count} of 2,000 keys: interrupted`)
   expect(code).toBe(1)

@@ -58,13 +58,14 @@ async function contents(revision = 0): Promise<Record<string, string>> {
   )
 }
 
-async function steps<Step extends { next: string | null }>(
+async function steps<Step extends { next: string | null; lease?: string | undefined }>(
   name: string,
   request: object,
 ): Promise<Step[]> {
   const all: Step[] = []
   for (let after: string | null = ''; after !== null; after = all.at(-1)?.next ?? null) {
-    all.push((await client.call(`ui/api/${name}`, { ...FOLDER, ...request, after })) as Step)
+    const place = { after, lease: all.at(-1)?.lease }
+    all.push((await client.call(`ui/api/${name}`, { ...FOLDER, ...request, ...place })) as Step)
   }
   return all
 }
@@ -162,7 +163,11 @@ test('a step that fails reports its writes, and can be repeated', async () => {
   await fill(200)
   const request = { ...FOLDER, revisions: [await deleteFolder()] }
   const { txn } = LocalWrites.prototype
-  const spy = vi.spyOn(LocalWrites.prototype, 'txn').mockImplementationOnce(txn)
+  // The first transaction writes the marker.
+  const spy = vi
+    .spyOn(LocalWrites.prototype, 'txn')
+    .mockImplementationOnce(txn)
+    .mockImplementationOnce(txn)
   spy.mockRejectedValueOnce(etcdError('no-space'))
   onTestFinished(() => spy.mockRestore())
   expect(await client.call('ui/api/revert', request)).toMatchObject({

@@ -75,7 +75,7 @@ describe('the guard', () => {
         term: 1,
         applyBacklog: 0,
         isRecovering: () => false,
-        hasRoomFor: () => true,
+        acceptsWrite: () => true,
       }
       const clock = new ManualClock()
       super(sink, {

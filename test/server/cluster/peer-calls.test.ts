@@ -54,6 +54,7 @@ describe('a peer call', () => {
       await older.report(MEMBER, {
         leases: [],
         key: '' as never,
+        rangeEnd: '' as never,
         keyRevision: 0,
         withClients: false,
         withMemory: false,

@@ -309,7 +309,7 @@ export class ProcessCluster {
     return await until(
       'one revision on all members',
       async () => {
-        const found = await Promise.all(this.awake.map((member) => hashOf(member)))
+        const found = await Promise.all(this.awake.map((member) => hashOf(member, timeoutMs)))
         const isOne = found.every(({ revision }) => revision === found[0]?.revision)
         if (!isOne) throw new Error(JSON.stringify(found))
         return found
@@ -319,8 +319,8 @@ export class ProcessCluster {
   }
 
   /** Throws unless all awake members have the same hash, revision and compacted revision. */
-  async expectEqualHashes(): Promise<void> {
-    const [first, ...others] = await this.hashes()
+  async expectEqualHashes(timeoutMs = PATIENCE_MS): Promise<void> {
+    const [first, ...others] = await this.hashes(timeoutMs)
     for (const other of others) deepStrictEqual(other, first)
   }
 
@@ -392,8 +392,8 @@ export async function readyToServe(member: ClusterMember, timeoutMs = PATIENCE_M
   if (answer === 'it has ended') throw new Error(`${member.name} ended:\n${member.output}`)
 }
 
-async function hashOf(member: ClusterMember): Promise<MemberHash> {
-  const answer = await member.ok('Maintenance.HashKV', {})
+async function hashOf(member: ClusterMember, timeoutMs: number): Promise<MemberHash> {
+  const answer = await member.ok('Maintenance.HashKV', {}, timeoutMs)
   return {
     hash: Number(answer['hash']),
     revision: Number((answer['header'] as Message)['revision']),

@@ -5,6 +5,7 @@
 import { isMarkKey } from '../../../base/mark-keys.ts'
 import { BYTES_MAX, tooLarge } from '../../../transfer/file-keys.ts'
 import { formatOfName, placeKeys, readKeys, writeKeys } from '../../../transfer/formats.ts'
+import { inLayout } from '../../../transfer/traefik-layout.ts'
 import { shown, toBase64, toText, type Bytes } from '../bytes.ts'
 import { readFolder } from '../key-value.ts'
 import { mayReadPrefix } from '../own-permissions.ts'
@@ -56,7 +57,7 @@ export async function importFile(file: File, folder: Bytes): Promise<void> {
   if (format === undefined) throw new Error(t('importFormats'))
   if (file.size > BYTES_MAX) throw tooLarge()
   const keys = readKeys(new Uint8Array(await file.arrayBuffer()), format)
-  const { entries, skipped } = placeKeys(keys, folder)
+  const { entries, skipped } = inLayout(placeKeys(keys, folder))
   if (entries.length === 0) throw new Error(t('importEmpty'))
   const names = new Set(entries.map(({ key }) => key))
   // Pruning needs the whole folder; an import into a huge one still works without it.

@@ -6,6 +6,8 @@ import { toBase64, type Bytes } from '../bytes.ts'
 import { usePolled } from '../polled.ts'
 import { t } from './texts.ts'
 
+type Watch = WatchersResponse['watches'][number]
+
 const POLL_MS = 3000
 const SHOWN = 50
 const PURPOSES: Readonly<Record<string, 'consoleWatch' | 'standbyWatch' | 'backupWatch'>> = {
@@ -13,6 +15,8 @@ const PURPOSES: Readonly<Record<string, 'consoleWatch' | 'standbyWatch' | 'backu
   standby: 'standbyWatch',
   backup: 'backupWatch',
 }
+const RANKS = { rejected: 0, late: 1, applied: 3 }
+const BADGES = { rejected: 'badge bad', late: 'badge warn', applied: 'badge good' }
 
 export function Watchers({ name }: { readonly name: Bytes }): JSX.Element | null {
   const { response } = usePolled<WatchersResponse>('api/watchers', POLL_MS, {
@@ -20,21 +24,13 @@ export function Watchers({ name }: { readonly name: Bytes }): JSX.Element | null
   }).value
   if (response === undefined) return null
   const { watches, count, missing } = response
-  const laggingFirst = watches.toSorted((a, b) => Number(a.isCurrent) - Number(b.isCurrent))
+  const worstFirst = watches.toSorted((a, b) => rankOf(a) - rankOf(b))
   return (
     <section>
       <h2>{t('watchers', { count })}</h2>
-      <ul>
-        {laggingFirst.slice(0, SHOWN).map(({ member, address, user, purpose, isCurrent }, i) => (
-          <li key={i} class="facts">
-            <span class="code">{address}</span>
-            {PURPOSES[purpose] && <span class="badge">{t(PURPOSES[purpose])}</span>}
-            {user !== '' && <span>{user}</span>}
-            <span>{t('watchesAt', { member })}</span>
-            <span class={isCurrent ? 'badge good' : 'badge warn'}>
-              {t(isCurrent ? 'changeSent' : 'changeNotSent')}
-            </span>
-          </li>
+      <ul class="watchers">
+        {worstFirst.slice(0, SHOWN).map((watch, i) => (
+          <WatchRow key={i} watch={watch} />
         ))}
       </ul>
       {count > SHOWN && <p class="quiet">{t('andMore', { count: count - SHOWN })}</p>}
@@ -43,4 +39,35 @@ export function Watchers({ name }: { readonly name: Bytes }): JSX.Element | null
       </p>
     </section>
   )
+}
+
+function WatchRow({ watch }: { readonly watch: Watch }): JSX.Element {
+  const { member, address, user, purpose, isCurrent, report } = watch
+  return (
+    <li class="facts">
+      {report && <strong>{report.name}</strong>}
+      <span class="code">{address}</span>
+      {PURPOSES[purpose] && <span class="badge">{t(PURPOSES[purpose])}</span>}
+      {user !== '' && <span>{user}</span>}
+      <span>{t('watchesAt', { member })}</span>
+      {report ? (
+        <span class={BADGES[report.status]}>
+          {t(`${report.status}Change`, { revision: String(report.rejected) })}
+        </span>
+      ) : (
+        <span class={isCurrent ? 'badge' : 'badge warn'}>
+          {t(isCurrent ? 'changeSent' : 'changeNotSent')}
+        </span>
+      )}
+      {!report && purpose === '' && <span class="quiet">{t('noReport')}</span>}
+      {report && report.status !== 'applied' && report.applied > 0 && (
+        <span>{t('runsRevision', { revision: String(report.applied) })}</span>
+      )}
+      {report?.reason && <span class="code">{report.reason}</span>}
+    </li>
+  )
+}
+
+function rankOf({ report, isCurrent }: Watch): number {
+  return report ? RANKS[report.status] : isCurrent ? 4 : 2
 }

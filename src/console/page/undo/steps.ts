@@ -47,7 +47,8 @@ export async function revertStep(
   { revision: base }: PreviewResponse,
   sum: RevertResponse,
 ): Promise<RevertResponse> {
-  const step = await askStep<RevertResponse>('api/revert', target, { base, after: sum.next ?? '' })
+  const place = { base, after: sum.next ?? '', lease: sum.lease }
+  const step = await askStep<RevertResponse>('api/revert', target, place)
   return {
     ...step,
     reverted: sum.reverted + step.reverted,
@@ -78,7 +79,7 @@ export function differentCount({ counts }: PreviewResponse): number {
 async function askStep<Response extends { readonly next: string | null }>(
   path: string,
   target: RevertTarget,
-  place: Pick<RevertRequest, 'base' | 'after'>,
+  place: Pick<RevertRequest, 'base' | 'after' | 'lease'>,
   abort?: AbortSignal,
 ): Promise<Response> {
   const request = { ...place, key: toBase64(target.name), isFolder: target.isFolder === true }
@@ -87,8 +88,12 @@ async function askStep<Response extends { readonly next: string | null }>(
   const after = fromBase64(place.after)
   const start = target.entries.findIndex(({ key }) => key >= after)
   const entries = entriesFrom(target.entries, start)
-  const step = await ask<Response>(path, { ...request, entries }, abort)
   const next = target.entries[start + entries.length]
+  const step = await ask<Response>(
+    path,
+    { ...request, entries, hasMore: next !== undefined },
+    abort,
+  )
   return { ...step, next: step.next ?? (next ? toBase64(next.key) : null) }
 }
 

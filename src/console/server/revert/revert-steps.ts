@@ -5,6 +5,7 @@
 
 import { prefixRange, type KeyRange } from '../../../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../../../base/key.ts'
+import { isMarkerKey } from '../../../base/marker-keys.ts'
 import { reasonOf } from '../../../base/reason.ts'
 import { MEMORY_STOP_CAUSE } from '../../../client/memory-stop-errors.ts'
 import { areMemoryStops } from '../../../client/memory-stop.ts'
@@ -12,10 +13,10 @@ import { withRoomAdvice } from '../../../client/no-room.ts'
 import { isRefusal } from '../../../client/refusals.ts'
 import { AlarmType } from '../../../codec/generated/etcdserverpb.ts'
 import { isWritten, type Difference } from '../../../client/revert/differences.ts'
-import { revert, type RevertOutcome } from '../../../client/revert/revert.ts'
+import { revert, type RevertListener, type RevertOutcome } from '../../../client/revert/revert.ts'
 import { RoomForecast } from '../../../client/revert/room-forecast.ts'
 import { ValueScreen } from '../../../client/revert/value-screen.ts'
-import type { Method } from '../../../rpc/engine.ts'
+import { WriteMarkers } from '../../../client/revert/write-markers.ts'
 import type { CheckedValue } from '../../../codec/generated/settingspb.ts'
 import { StatusError } from '../../../rpc/status.ts'
 import type { ClientCall } from '../../../server/caller.ts'
@@ -33,13 +34,11 @@ import type { ConsoleRequest } from '../console-request.ts'
 import { base64 } from '../prefix.ts'
 import { ResponseRoom } from '../response-room.ts'
 import { excerptOf } from './excerpt.ts'
-import { LocalWrites } from './local-writes.ts'
+import { LocalWrites, type LocalWritePorts } from './local-writes.ts'
 import { readEntries, readStep, targetOf, type Step } from './stored-differences.ts'
 
-export interface RevertPorts extends Pick<MemberView, 'applier' | 'reads' | 'access' | 'settings'> {
-  /** etcd's API, behind its interceptors. */
-  readonly api: readonly Method[]
-}
+export interface RevertPorts
+  extends LocalWritePorts, Pick<MemberView, 'applier' | 'reads' | 'settings'> {}
 
 interface ReadableStep extends Step {
   readonly revision: number
@@ -110,7 +109,9 @@ export async function revertStep(
 ): Promise<RevertResponse> {
   const step = await readable(ports, request, call)
   const allowed = step.differences.filter((difference) => !isDenied(ports, difference, call))
-  const writes = new LocalWrites(ports.api, call)
+  const writes = new LocalWrites(ports, call)
+  const markers = await markersOf(writes, request.lease('lease'))
+  const hasMore = step.next !== undefined || request.flag('hasMore')
   const keys: Record<RevertOutcome, Key[]> = {
     reverted: [],
     conflict: [],
@@ -124,10 +125,14 @@ export async function revertStep(
   try {
     const refusals = await screenOf(ports, call).refusalsOf(allowed)
     for (const [key, { outcome }] of refusals) keys[outcome].push(key)
-    await revert([allowed.filter(({ key }) => !refusals.has(key))], writes, {
+    const pages = [allowed.filter(({ key }) => !refusals.has(key))]
+    const listener: RevertListener = {
       onOutcome: (key, outcome) => keys[outcome].push(key),
       onRevision: (revision) => revisions.push(revision),
-    })
+    }
+    const isStep = hasMore || markers.lease !== undefined
+    await markers.during(() => revert(pages, writes, listener, { markers, isStep }))
+    if (!hasMore) await markers.finish()
   } catch (thrown) {
     if (!(thrown instanceof StatusError)) throw thrown
     const isStop =
@@ -149,8 +154,20 @@ export async function revertStep(
     badValue: left(keys['bad-value']),
     revisions: writes.isInDoubt ? null : revisions,
     error,
+    lease: markers.lease?.toString(),
     next: next === undefined ? null : base64(next),
   }
+}
+
+/** Takes over the markers of the earlier steps, unless they have expired. */
+async function markersOf(writes: LocalWrites, lease: bigint | undefined): Promise<WriteMarkers> {
+  const markers = new WriteMarkers(writes, () => undefined)
+  if (lease === undefined) return markers
+  const keys = await writes.keysOf(lease)
+  if (keys.length === 0 || !keys.every(isMarkerKey)) return markers
+  await writes.renew(lease)
+  markers.resume(lease, keys)
+  return markers
 }
 
 /** Returns the entries that differ, so that a bad value that is already stored blocks no import. */

@@ -11,6 +11,7 @@ import {
 import * as pb from '../../../codec/generated/settingspb.ts'
 import type { MemberReport } from '../../../codec/generated/quoratepb.ts'
 import { valueOf } from '../../../mvcc/kv.ts'
+import type { MemberId } from '../../../raft/types.ts'
 import type { Applier } from '../../apply/applier.ts'
 import type { Caller } from '../../caller.ts'
 import type { MemberReports } from '../../cluster/member-reports.ts'
@@ -65,9 +66,9 @@ export class SettingsService {
         await this.#catchUp()
         return this.schemas(request, call)
       }),
-      unary(watchers, async ({ key }, call) => {
+      unary(watchers, async (request, call) => {
         await this.#catchUp()
-        return this.watchers(key, call)
+        return this.watchers(request, call)
       }),
     ]
   }
@@ -119,7 +120,7 @@ export class SettingsService {
 
   /** A reader of the keys needs no right to read the schemas' own prefix. */
   schemas(
-    { key, isFolder, after }: pb.SchemasRequest,
+    { key, isFolder, withKeys, after }: pb.SchemasRequest,
     caller: Caller,
   ): Promise<pb.SchemasResponse> {
     const { access, applier, reads, schemas: table } = this.#parts
@@ -131,7 +132,9 @@ export class SettingsService {
       let bytes = 0
       for (const schema of table.all) {
         const pattern = patternOf(schema)
-        const applies = isFolder ? overlapsFolder(pattern, key) : coversKey(schema, key)
+        const applies = isFolder
+          ? overlapsFolder(withKeys ? pattern.replace(/\/?$/, '/') : pattern, key)
+          : coversKey(schema, key)
         if (pattern <= last || !applies) continue
         if (bytes > PAGE_BYTES) return { schemas, more: true }
         const value = valueOf(applier.store.recordOnce(schema.modRevision))
@@ -142,27 +145,33 @@ export class SettingsService {
     })
   }
 
-  async watchers(key: Key, caller: Caller): Promise<pb.WatchersResponse> {
-    const { access, applier } = this.#parts
+  async watchers(request: pb.WatchersRequest, caller: Caller): Promise<pb.WatchersResponse> {
+    const { access, applier, reports } = this.#parts
+    const { key, rangeEnd } = request
     if (key === '') throw etcdError('empty-key')
-    access.check({ case: 'range', value: { key, rangeEnd: EMPTY_KEY } }, caller)
-    const revision = applier.store.newestChanges({ type: 'point', key }, 1)[0]?.main ?? 0
-    const members = await this.#reports('hasSettings', { key, keyRevision: revision })
+    access.check({ case: 'range', value: { key, rangeEnd } }, caller)
+    const revision =
+      request.revision || (applier.store.newestChanges(keyRange(key, rangeEnd), 1)[0]?.main ?? 0)
+    const members = await this.#reports('hasSettings', { key, rangeEnd, keyRevision: revision })
     const readable = access.readableKeys(caller)
-    const shown = (watch: pb.KeyWatch): pb.KeyWatch =>
-      readable.holds(keyRange(watch.key, watch.rangeEnd))
-        ? watch
-        : { ...watch, key: EMPTY_KEY, rangeEnd: EMPTY_KEY }
+    const mayRead = (one: pb.WatchedRange): boolean =>
+      readable.holds(keyRange(one.key, one.rangeEnd))
     return {
       revision,
       watches: members.flatMap(
         ({ name, report }) =>
-          report?.watches.map((watch) => ({ ...shown(watch), member: name })) ?? [],
+          report?.watches.map((watch) => ({ ...redacted(watch, mayRead), member: name })) ?? [],
       ),
       count: members.reduce((sum, { report }) => sum + (report?.watchCount ?? 0), 0),
       missing: members.flatMap(({ name, reason }) =>
         reason === undefined ? [] : { name, reason },
       ),
+      followerCount: members.reduce((sum, { report }) => sum + (report?.followerCount ?? 0), 0),
+      keepsReports: true,
+      olderMembers: members
+        .filter(({ report }) => report?.keepsReports === false)
+        .map(({ name }) => name),
+      isSettling: members.some(({ id, report }) => report?.isSettling ?? !reports.isDeserted(id)),
     }
   }
 
@@ -189,9 +198,10 @@ export class SettingsService {
 
   #reports(
     feature: Feature,
-    watched?: { key: Key; keyRevision: number },
+    watched?: { key: Key; rangeEnd: Key; keyRevision: number },
   ): Promise<
     {
+      id: MemberId
       name: string
       report: MemberReport | undefined
       reason: pb.MissingMember['reason'] | undefined
@@ -203,6 +213,7 @@ export class SettingsService {
         const report = await reports.of(id, [], watched)
         const isOlder = report === undefined ? await reports.isOlder(id) : !report[feature]
         return {
+          id,
           name: name || id,
           report,
           reason: isOlder ? OLDER : report ? undefined : UNREACHABLE,
@@ -214,6 +225,17 @@ export class SettingsService {
   async #catchUp(): Promise<void> {
     const outcome = await this.#parts.readIndex.wait()
     if (outcome !== 'ready') throw etcdError(outcome)
+  }
+}
+
+/** Removes the parts of a watch that tell of keys which the caller may not read. */
+function redacted(watch: pb.KeyWatch, mayRead: (range: pb.WatchedRange) => boolean): pb.KeyWatch {
+  const { report, ranges } = watch
+  return {
+    ...watch,
+    ...(!mayRead(watch) && { key: EMPTY_KEY, rangeEnd: EMPTY_KEY }),
+    report: report && !ranges.every(mayRead) ? { ...report, reason: '' } : report,
+    ranges: [],
   }
 }
 

@@ -6,10 +6,11 @@
  *     requests ─► WatchStream (hub) ─► its queue ─► flush ─► engine
  */
 
-import { keyRange, rangeEnd, rangeStart } from '../../../base/key-range.ts'
-import { EMPTY_KEY, ZERO_KEY, type Key } from '../../../base/key.ts'
+import { keyRange, rangeEnd, rangeStart, type KeyRange } from '../../../base/key-range.ts'
+import { EMPTY_KEY, ZERO_KEY } from '../../../base/key.ts'
 import type { Clock } from '../../../base/ports.ts'
-import type { KeyWatch } from '../../../codec/generated/settingspb.ts'
+import { REPORT_WATCH_ID } from '../../../client/settings/follower-reports.ts'
+import type { KeyWatch, WatchedRange } from '../../../codec/generated/settingspb.ts'
 import type { SharedEvents } from '../../../mvcc/shared-events.ts'
 import type { WatchHub } from '../../../mvcc/watch-hub.ts'
 import type { WatchStream } from '../../../mvcc/watch-stream.ts'
@@ -30,6 +31,7 @@ import type { ClientCall } from '../../caller.ts'
 import type { ErrorName } from '../../errors.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import { nextTurn } from '../../turn.ts'
+import { KeptReport } from './kept-report.ts'
 import type { StoredResponse } from './stored-response.ts'
 import type { WatchResponses } from './watch-response.ts'
 import { guardMethods } from '../../../rpc/client-boundary.ts'
@@ -90,6 +92,7 @@ export class WatchCall {
   readonly #takesSlices: boolean
   #gathering: NodeJS.Timeout | undefined
   readonly #client: ClientCall
+  readonly #follower = new KeptReport()
   /** Permissions have changed since the watches were last checked. */
   #isStale = false
   /** Watches that this call has canceled, with their last outputs. Earlier events are dropped. */
@@ -138,7 +141,7 @@ export class WatchCall {
   receive(bytes: Uint8Array): boolean {
     if (this.#isClosed) return true
     try {
-      this.#onRequest(decodeWatchRequest(bytes))
+      this.#onRequest(decodeWatchRequest(bytes), bytes)
       return !this.#isClosed
     } catch (error) {
       if (!(error instanceof CodecError)) throw error
@@ -155,21 +158,28 @@ export class WatchCall {
     return output?.type === 'events' && output.shared !== undefined
   }
 
-  /** Describes the watches of a key whose latest change has this revision. */
-  watchesOf(key: Key, revision: number): KeyWatch[] {
+  /** Describes the watches of some keys. A follower behind `revision` is asked to report. */
+  watchesOf(keys: KeyRange, revision: number): KeyWatch[] {
+    const { report } = this.#follower
+    const watches = this.stream.watchesOf(keys, revision).slice(0, report && 1)
+    if (watches.length === 0) return []
+    const hasRevision = revision <= this.#parts.hub.revision
+    if (hasRevision && this.#follower.shouldAsk(revision)) this.stream.requestProgress()
     const { identity, peerAddress: address } = this.#client
     const user = identity.type === 'client' ? identity.user : ''
     const claimed = this.#client.metadata('quorate-watcher') ?? ''
     const purpose = PURPOSES.includes(claimed) ? claimed : ''
-    return this.stream.watchesOf(key, revision).map(({ range, isCurrent }) => ({
+    const all = report?.reason ? this.stream.watchesOf({ type: 'all' }, revision) : []
+    return watches.map(({ range, isCurrent }) => ({
       member: '',
       address,
       user,
       purpose,
-      key: rangeStart(range),
-      rangeEnd: range.type === 'point' ? EMPTY_KEY : (rangeEnd(range) ?? ZERO_KEY),
+      ...wireRangeOf(range),
       // The change may be in the engine's buffer, behind responses that the client does not read.
       isCurrent: isCurrent && !this.#isBlocked && this.#stored === undefined,
+      report,
+      ranges: all.map((one) => wireRangeOf(one.range)),
     }))
   }
 
@@ -339,11 +349,12 @@ export class WatchCall {
     flush(this)
   }
 
-  #onRequest({ requestUnion }: WatchRequest): void {
+  #onRequest({ requestUnion }: WatchRequest, bytes: Uint8Array): void {
     switch (requestUnion?.case) {
       case 'createRequest':
         return this.#create(requestUnion.value)
       case 'cancelRequest':
+        if (requestUnion.value.watchId === REPORT_WATCH_ID) this.#follower.receive(bytes)
         return this.stream.cancel(requestUnion.value.watchId)
       case 'progressRequest':
         return this.stream.requestProgress()
@@ -383,6 +394,11 @@ export class WatchCall {
 
 // The service flushes the calls of all clients in one loop.
 guardMethods(WatchCall, ['flush'])
+
+function wireRangeOf(range: KeyRange): WatchedRange {
+  const end = range.type === 'point' ? EMPTY_KEY : (rangeEnd(range) ?? ZERO_KEY)
+  return { key: rangeStart(range), rangeEnd: end }
+}
 
 /** Any other problem with the caller is reported as 'permission-denied'. */
 function asRejection(problem: ErrorName): WatchRejection {

@@ -1,6 +1,6 @@
 /** etcdserverpb.Watch: manages watch streams, their flushing and their progress notifications. */
 
-import type { Key } from '../../../base/key.ts'
+import type { KeyRange } from '../../../base/key-range.ts'
 import type { Clock, Random } from '../../../base/ports.ts'
 import type { KeyWatch } from '../../../codec/generated/settingspb.ts'
 import type { WatchHub } from '../../../mvcc/watch-hub.ts'
@@ -100,8 +100,8 @@ export class WatchService {
     })
   }
 
-  watchesOf(key: Key, revision: number): KeyWatch[] {
-    return [...this.#calls].flatMap((call) => call.watchesOf(key, revision))
+  watchesOf(keys: KeyRange, revision: number): KeyWatch[] {
+    return [...this.#calls].flatMap((call) => call.watchesOf(keys, revision))
   }
 
   /** Cancels watches that lost read permission, before they receive anything else. */
