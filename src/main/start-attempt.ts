@@ -25,6 +25,7 @@ import {
   restoredHashOf,
   type FoundingWitness,
 } from '../server/bootstrap/founding-witness.ts'
+import { historyCheck } from '../server/bootstrap/lost-history.ts'
 import { FOREIGN_FOUNDERS, identityBySettings } from '../server/bootstrap/origin.ts'
 import { PeerGateway } from '../server/cluster/peer-gateway.ts'
 import type { Log } from '../server/monitoring/logger.ts'
@@ -172,7 +173,7 @@ export class StartAttempt {
     if (unusable !== undefined) return unusable
     const booted = await this.#bootstrap(config, search, storage, heap)
     if (!booted.ok) return this.#withRescue({ ...booted, code: 'ERR_CLUSTER' })
-    const { checkpoint, raw } = booted.member
+    const { checkpoint, raw, publishedIn } = booted.member
     const { clusterId } = checkpoint
     const { witness } = search
     const restoredHash = restoredHashOf(checkpoint)
@@ -180,12 +181,17 @@ export class StartAttempt {
     await search.close()
     const gateway = new PeerGateway(search.unstarted)
     const observer = new PeerMetrics(checkpoint.memberId)
-    const local = { identity: checkpoint, config, addresses, gateway, witness, observer }
+    const vet = historyCheck(checkpoint.memberId, {
+      query: this.#surroundings.query,
+      pause: () => delay(config.electionTimeoutMs),
+      publishedIn: () => gateway.publishedIn ?? publishedIn,
+      onLost: (error) => this.#onFatal(error),
+    })
+    const local = { identity: checkpoint, config, addresses, gateway, witness, observer, vet }
     const peers = await this.#surroundings.openTransport(local)
     if (!peers.ok) return { ...peers, code: 'EADDRINUSE' }
     this.#closers.push(() => peers.transport.stop())
-    const difference =
-      (await search.compareRestores(checkpoint)) ?? (await search.compareHistories(booted.member))
+    const difference = await search.compareRestores(checkpoint)
     if (difference !== undefined) return { ok: false, code: 'ERR_CLUSTER', message: difference }
     if (this.#isOver) return this.#interrupted
     const server = new MemberServer(storage, booted.member, {

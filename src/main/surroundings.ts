@@ -100,6 +100,8 @@ export interface LocalMember {
   readonly gateway: PeerGateway
   readonly witness: FoundingWitness
   readonly observer: PeerMetrics
+  /** Resolves when a new connection with another member may be used. */
+  readonly vet: () => Promise<void>
 }
 
 export const CLOCK: Clock = { nowMs: () => performance.now() }
@@ -137,7 +139,7 @@ export function realSurroundings(config: Config, log: Log): Surroundings {
 }
 
 async function listenForPeers(
-  { identity, config, addresses, gateway, witness, observer }: LocalMember,
+  { identity, config, addresses, gateway, witness, observer, vet }: LocalMember,
   dialer: TlsDialer,
   log: Log,
 ): Promise<OpenedTransport> {
@@ -147,6 +149,7 @@ async function listenForPeers(
     listenUrls: await peerAddresses(addresses),
     advertiseUrls: config.initialAdvertisePeerUrls.map(({ href }) => href),
     events: gateway,
+    vet,
     describeCluster: () => gateway.describeCluster(),
     describeVersion: () => gateway.describeVersion(),
     answerNewcomer: async (question) =>

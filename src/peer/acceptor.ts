@@ -54,6 +54,8 @@ export interface AcceptorOptions extends PeerPages {
   /** For https URLs. */
   readonly tls?: TlsSettings | undefined
   readonly isRemoved: (id: MemberId) => boolean
+  /** The response to a member of this cluster waits for this. */
+  readonly vet?: () => Promise<void>
   /**
    * Answers a process that is founding a cluster or has lost its data. If absent, it is refused.
    */
@@ -256,7 +258,16 @@ export class Acceptor {
     if (hello === 'wrong-version') this.#refuse(connection, hello, {})
     else if (hello.kind === 'query') this.#describe(connection)
     else if (hello.kind === 'newcomer') void this.#answer(connection, hello.question)
-    else this.#decide(connection, hello)
+    else void this.#vet(connection, hello)
+  }
+
+  async #vet(connection: PeerConnection, hello: MemberHello): Promise<void> {
+    const { clusterId, vet } = this.#options
+    if (vet !== undefined && hello.clusterId === clusterId) {
+      this.#linger(connection)
+      await vet()
+    }
+    if (!connection.isClosed) this.#decide(connection, hello)
   }
 
   #decide(connection: PeerConnection, hello: MemberHello): void {

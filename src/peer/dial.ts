@@ -34,6 +34,8 @@ export interface PeerDialOptions {
   readonly tls?: TlsDialer | undefined
   /** Returns the URLs for the hello of a member that connects from this address. */
   readonly ownUrls?: (localAddress: string | undefined) => readonly string[]
+  /** The hello waits for this. */
+  readonly vet?: (() => Promise<void>) | undefined
 }
 
 interface DialAttemptOptions extends PeerDialOptions {
@@ -136,7 +138,7 @@ interface AttemptOptions extends DialAttemptOptions {
 function exchangeOnce(
   url: string,
   hello: Hello,
-  { limits, clock, tls, closed, maxBodyBytes, source, addresses, ownUrls }: AttemptOptions,
+  { limits, clock, tls, closed, maxBodyBytes, source, addresses, ownUrls, vet }: AttemptOptions,
   onExchanged: (exchanged: Exchanged) => void,
 ): () => void {
   const address = peerAddressOf(url)
@@ -190,9 +192,8 @@ function exchangeOnce(
       rejectedSource = undefined
       connection.closeOverLimit('peer-handshake', 'the handshake timed out')
     }, limits.handshakeTimeoutMs)
-    connection.send(
-      helloFrame({ ...hello, ...(ownUrls && { urls: ownUrls(socket.localAddress) }) }),
-    )
+    const frame = helloFrame({ ...hello, ...(ownUrls && { urls: ownUrls(socket.localAddress) }) })
+    void Promise.resolve(vet?.()).then(() => connection.send(frame))
   })
   return () => {
     isDone = true

@@ -34,6 +34,8 @@ export interface TcpTransportOptions {
   /** This member's URLs according to its settings. */
   readonly advertiseUrls?: readonly string[]
   readonly events: TransportEvents
+  /** Each handshake with a member waits for this, in both directions. */
+  readonly vet?: () => Promise<void>
   /** Describes the cluster to a joining member; undefined while this member does not know it. */
   readonly describeCluster: () => ClusterDescription | undefined
   /** Returns the JSON of `/version`. */
@@ -228,7 +230,7 @@ export class TcpTransport implements Transport {
       existing.setUrls(urls)
       return
     }
-    const { clusterId, memberId, clock, random, logger, observer, tls } = this.#options
+    const { clusterId, memberId, clock, random, logger, observer, tls, vet } = this.#options
     const link = new PeerLink(
       { id, urls },
       {
@@ -243,6 +245,7 @@ export class TcpTransport implements Transport {
         connections: this.#connections,
         closed: this.closed,
         tls: tls?.dialer,
+        vet,
         hasInbound: (from) => this.#inbound.hasInbound(from),
         onUnreachable: (to) => this.#reportUnreachable(to),
         onAbsent: (absent) => {

@@ -2,14 +2,11 @@
 
 import { randomUUID } from 'node:crypto'
 import type { Logger } from '../../base/ports.ts'
-import { LOST_HISTORY } from '../../base/damage.ts'
 import type { Config } from '../../config/config.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from '../../peer/newcomer-codec.ts'
 import type { NewcomerListener, NewcomerListenResult } from '../../peer/newcomer-listener.ts'
 import type { Checkpoint } from '../../server/apply/checkpoint.ts'
-import type { Bootstrapped } from '../../server/bootstrap/bootstrap.ts'
 import { FoundingWitness, restoredHashOf } from '../../server/bootstrap/founding-witness.ts'
-import { isForgotten } from '../../server/bootstrap/lost-history.ts'
 import type { SearchResult } from '../../server/bootstrap/member-search.ts'
 import {
   founding,
@@ -199,13 +196,6 @@ export class OriginSearch {
       }),
     )
     return (await Promise.all(asked)).find((sentence) => sentence !== undefined)
-  }
-
-  /** Returns a sentence if the other members have founded this one's cluster again. */
-  async compareHistories({ checkpoint, publishedIn }: Bootstrapped): Promise<string | undefined> {
-    const ports = { query: this.#ports.query, pause: () => delay(this.#config.electionTimeoutMs) }
-    const isLost = publishedIn && (await isForgotten(checkpoint.memberId, publishedIn, ports))
-    return isLost ? LOST_HISTORY : undefined
   }
 
   /** Stops searching, and frees the peer ports for the transport. */

@@ -3,9 +3,11 @@
  * its disks founds its cluster again with the same ids, and Raft cannot tell the two logs apart.
  *
  * Every member publishes its client URLs through the log. So a majority that has never heard of a
- * committed publication belongs to another history.
+ * committed publication belongs to another history. Its members are new processes, so this member
+ * asks whenever a connection is made, before any message passes through it.
  */
 
+import { LOST_HISTORY } from '../../base/damage.ts'
 import type { MemberId } from '../../raft/types.ts'
 import type { Membership } from '../apply/membership.ts'
 import { hasStarted, type QueryCluster, type RemoteCluster } from './origin.ts'
@@ -19,6 +21,24 @@ export interface QueryPorts {
 /** A member may have the publication in its log, and applies it once it has a leader again. */
 const ROUNDS = 5
 const QUERY_TIMEOUT_MS = 1000
+
+export interface HistoryCheckPorts extends QueryPorts {
+  /** Returns the committed members, if they include this one's publication. */
+  readonly publishedIn: () => Membership | undefined
+  readonly onLost: (error: Error) => void
+}
+
+/** Returns a check that resolves unless the history is lost. Concurrent callers share one run. */
+export function historyCheck(self: MemberId, ports: HistoryCheckPorts): () => Promise<void> {
+  let running: Promise<void> | undefined
+  const run = async (): Promise<void> => {
+    const membership = ports.publishedIn()
+    if (!membership || !(await isForgotten(self, membership, ports))) return
+    ports.onLost(new Error(LOST_HISTORY))
+    await new Promise(() => undefined)
+  }
+  return () => (running ??= run().finally(() => (running = undefined)))
+}
 
 /**
  * Whether a majority has started the cluster again. Call it only if this member's publication is

@@ -8,6 +8,7 @@ import type { ClusterDescription } from '../../peer/cluster-query.ts'
 import type { NewcomerAnswer, ReadmissionQuestion } from '../../peer/newcomer-codec.ts'
 import type { SnapshotSink, TransportEvents } from '../../peer/ports.ts'
 import type { MemberId, Message, MsgSnap } from '../../raft/types.ts'
+import type { Membership } from '../apply/membership.ts'
 import { NOT_READY, type Peers } from './peers.ts'
 
 export class PeerGateway implements TransportEvents {
@@ -22,6 +23,10 @@ export class PeerGateway implements TransportEvents {
   open(peers: Peers): void {
     assert(this.#peers === undefined, 'a gateway serves one member')
     this.#peers = peers
+  }
+
+  get publishedIn(): Membership | undefined {
+    return this.#peers?.publishedIn
   }
 
   /** Describes the cluster to a joining member; undefined until the membership is known. */

@@ -20,7 +20,7 @@ import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
 import { confChangeOf } from '../apply/log-entry.ts'
 import { membershipAtEnd } from '../apply/log-membership.ts'
-import type { ClusterMember } from '../apply/membership.ts'
+import type { ClusterMember, Membership } from '../apply/membership.ts'
 import type { ClusterTime } from './cluster-time.ts'
 import { handlePeerCall, type PeerCalls, type PeerHandlers } from './peer-calls.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
@@ -139,6 +139,12 @@ export class Peers implements TransportEvents {
   /** The longest time for which a snapshot has been waiting for this member's state disk. */
   get snapshotDiskWaitMs(): number {
     return this.#sender.diskWaitMs
+  }
+
+  /** The applied members, once they include this one's publication of its client URLs. */
+  get publishedIn(): Membership | undefined {
+    const { applier, memberId } = this.#ports
+    return applier.membership.get(memberId)?.clientUrls[0] ? applier.membership : undefined
   }
 
   activeSinceMs(id: MemberId): number | undefined {

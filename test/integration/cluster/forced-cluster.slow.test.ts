@@ -47,25 +47,41 @@ describe.concurrent(FORCE, () => {
     await expectOneCluster(cluster)
   })
 
-  it('saves the data of a member whose peers have lost theirs and founded the cluster again', async (test) => {
-    const cluster = await bed.startCluster({ test })
-    const [survivor, others] = [cluster.member(0), cluster.members.slice(1)]
-    const key = Buffer.from('only copy')
-    await survivor.ok('KV.Put', { key })
-    await cluster.hashes()
-    await stopAll(cluster)
-    for (const lost of others) rmSync(lost.dataDirectory, { recursive: true })
-    for (const lost of others) lost.relaunch()
-    await Promise.all(others.map((member) => readyToServe(member)))
+  it.for([
+    ['stopped', 'follower'],
+    ['frozen', 'follower'],
+    ['frozen', 'leader'],
+  ])(
+    'saves the data of a %s %s whose peers have founded the cluster again',
+    async ([state, role], test) => {
+      const cluster = await bed.startCluster({ test })
+      const leader = await cluster.leader()
+      const survivor = cluster.members.find((one) => (one === leader) === (role === 'leader'))!
+      const others = cluster.members.filter((one) => one !== survivor)
+      const key = Buffer.from('only copy')
+      await survivor.ok('KV.Put', { key })
+      await cluster.hashes()
+      if (state === 'frozen') survivor.pause()
+      else await survivor.kill9()
+      await Promise.all(others.map((member) => member.kill9()))
+      for (const lost of others) rmSync(lost.dataDirectory, { recursive: true })
+      for (const lost of others) lost.relaunch()
+      await Promise.all(others.map((member) => readyToServe(member)))
+      // The new history is longer, so Raft would append its end to the old one.
+      for (let i = 0; i < 10; i++) await others[0]!.ok('KV.Put', { key: Buffer.from('later') })
 
-    survivor.relaunch()
-    await survivor.exited()
-    expect(survivor.output).toMatch(/have lost data that this member has.* --force-new-cluster/)
-    await Promise.all(others.map((member) => member.kill9()))
-    force(survivor)
-    await readyToServe(survivor)
-    expect((await survivor.ok('KV.Range', { key }))['count']).toBe('1')
-  })
+      if (state === 'frozen') survivor.resume()
+      else survivor.relaunch()
+      await survivor.exited()
+      expect(survivor.output).toMatch(/have lost data that this member has.* --force-new-cluster/)
+      for (const member of others) await member.ok('KV.Put', { key: Buffer.from('unharmed') })
+      await Promise.all(others.map((member) => member.kill9()))
+      force(survivor)
+      await readyToServe(survivor)
+      const all = { key: Buffer.of(0), range_end: Buffer.of(0) }
+      expect(await survivor.ok('KV.Range', all)).toMatchObject({ count: '1', kvs: [{ key }] })
+    },
+  )
 
   it('works again after a start without it', async (test) => {
     const cluster = await stoppedCluster(test, [FORCE])
