@@ -24,16 +24,13 @@ export interface Lease {
   readonly grantIndex: number
   /** Seconds left at the last lease checkpoint; 0 if there was none since the last renewal. */
   readonly remainingTtl: number
+  /** Set by a restore that may have lost keys of this lease. It then only runs out. */
+  readonly isUnrenewable?: true | undefined
   readonly keys: Pick<LeaseKeys, 'size' | 'inOrder'>
 }
 
 /** A lease as a state checkpoint stores it. Its keys are recovered from the store. */
-export interface LeaseState {
-  readonly id: bigint
-  readonly ttl: number
-  readonly grantIndex: number
-  readonly remainingTtl: number
-}
+export type LeaseState = Omit<Lease, 'keys'>
 
 /** Notified right after every change. */
 export interface LeaseObserver {
@@ -51,13 +48,15 @@ class Entry implements Lease {
   readonly id: bigint
   readonly ttl: number
   readonly grantIndex: number
+  readonly isUnrenewable: true | undefined
   readonly keys: LeaseKeys
   remainingTtl: number
 
-  constructor({ id, ttl, grantIndex, remainingTtl }: LeaseState) {
+  constructor({ id, ttl, grantIndex, remainingTtl, isUnrenewable }: LeaseState) {
     this.id = id
     this.ttl = ttl
     this.grantIndex = grantIndex
+    this.isUnrenewable = isUnrenewable
     this.keys = new LeaseKeys()
     this.remainingTtl = remainingTtl
   }
@@ -234,12 +233,16 @@ export class LeaseTable {
 
   /** Returns plain data for a checkpoint. Later changes do not affect it. */
   state(): LeaseState[] {
-    return Array.from(this.#leases.values(), ({ id, ttl, grantIndex, remainingTtl }) => ({
-      id,
-      ttl,
-      grantIndex,
-      remainingTtl,
-    }))
+    return Array.from(
+      this.#leases.values(),
+      ({ id, ttl, grantIndex, remainingTtl, isUnrenewable }) => ({
+        id,
+        ttl,
+        grantIndex,
+        remainingTtl,
+        ...(isUnrenewable && { isUnrenewable }),
+      }),
+    )
   }
 
   #find(key: Key): Entry | undefined {

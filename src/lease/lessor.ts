@@ -191,7 +191,7 @@ export class Lessor implements LeaseObserver {
   renew(id: bigint): Renewal {
     if (this.#epoch === undefined) return { ok: false, error: 'not-primary' }
     const lease = this.#table.get(id)
-    if (lease === undefined) return { ok: false, error: 'lease-not-found' }
+    if (lease === undefined || lease.isUnrenewable) return { ok: false, error: 'lease-not-found' }
     const term = this.#termOf(lease)
     const nowMs = this.#options.clock.nowMs()
     if (this.#checkExpired(term, nowMs)) return { ok: false, error: 'expired', lease }

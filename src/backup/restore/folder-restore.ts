@@ -33,11 +33,12 @@ export interface FolderRestoreOptions
   extends BackupTarget, Omit<HistoryOptions, 'file' | 'bumpRevision' | 'identityOf'> {
   /** By default, the revision is raised beyond any that clients can have seen. */
   readonly bumpRevision: number | undefined
+  /** The present time. Members that are restored separately must agree, so they have none. */
+  readonly wallMs?: number | undefined
   /** Set if members restore by themselves, and have compared their repositories. */
   readonly unattended?: {
     /** The highest that any of those repositories knows of. */
     readonly highestRevision: number
-    readonly wallMs: number
     /**
      * Runs before the new cluster exists, with the state that was read. A rejection stops the
      * restore.
@@ -179,7 +180,7 @@ async function chooseRestorePoint(
   const point = await choosePoint(store, options, catalog)
   refuseGap(point)
   const highestElsewhere = unattended?.highestRevision
-  const ageMs = unattended && unattended.wallMs - endMsOf(catalog)
+  const ageMs = options.wallMs && options.wallMs - endMsOf(catalog)
   const evidence = { catalog, memberNotes: notes, highestElsewhere, ageMs }
   const successor = owner?.formerOwners.includes(point.clusterId) ? owner.owner : undefined
   const { elsewhere } = membersSince(notes, point.clusterId, successor)

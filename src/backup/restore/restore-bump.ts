@@ -13,7 +13,7 @@ export interface BumpEvidence {
   readonly memberNotes: readonly MemberNote[]
   /** Set if the members restore by themselves: the highest revision in their repositories. */
   readonly highestElsewhere?: number | undefined
-  /** Set in the same case: the time since the end of the backup. */
+  /** The time since the end of the backup, unless other members must reach the same bump. */
   readonly ageMs?: number | undefined
 }
 

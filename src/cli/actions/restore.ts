@@ -152,6 +152,7 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
     clusterId,
     timeline,
     bumpRevision,
+    wallMs: destination.others.length === 0 ? Date.now() : undefined,
     isCopy,
     allowsSplitBrain,
   }

@@ -138,9 +138,9 @@ export class BackupSeed implements Seed {
           timeline: state.plan.timeline,
         }),
         bumpRevision: undefined,
+        wallMs: this.#parts.clock.wallMs(),
         unattended: {
           highestRevision: Math.max(...highest),
-          wallMs: this.#parts.clock.wallMs(),
           onRestored: (note, clusterId) => this.#takeOver(store, survey, state, note, clusterId),
         },
         identityOf: (suffix) => identityOf(suffix + nonce),

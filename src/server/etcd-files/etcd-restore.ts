@@ -197,11 +197,15 @@ function phraseOf(error: unknown): string {
   return reasonOf(error)
 }
 
-/** Like etcdutl: adds an empty record at the new revision and compacts everything up to it. */
+/**
+ * Like etcdutl, adds an empty record at the new revision and compacts everything up to it. It also
+ * stops the leases' renewals, or a client could keep believing in a lock whose key was lost.
+ */
 export async function bump(state: EtcdState, by: number, add: AddRecords): Promise<EtcdState> {
   const revision = state.revision + by
   await add([{ key: encodeRevisionParts(revision, 0, false), value: new Uint8Array(0) }])
-  return { ...state, revision, compactedRevision: revision }
+  const leases = state.leases.map((lease) => ({ ...lease, isUnrenewable: true as const }))
+  return { ...state, revision, compactedRevision: revision, leases }
 }
 
 /** The source's alarms are not the standby's, and its leases will start with their whole TTL. */

@@ -82,18 +82,41 @@ describe('restore FILE', () => {
     expect(await (await restore(snapshot, '--bump-revision=0')).put('a')).toBe(2)
   })
 
-  test('uses no revision twice, unless other members must reach the same one', async () => {
-    const { snapshot } = await newFolder()
-    vi.useFakeTimers({ toFake: ['Date'], now: new Date('2030-01-01') })
-    onTestFinished(() => void vi.useRealTimers())
-    const raisedTo = async (...flags: string[]): Promise<number> => {
-      vi.setSystemTime(Date.now() + MINUTE)
-      return Number(/revision to (\d+)/.exec((await tryRestore(snapshot, ...flags)).stdout)?.[1])
+  test.for(['snapshot', 'folder'] as const)(
+    'uses no revision twice for a %s without a record of restores, unless other members must reach the same one',
+    async (kind) => {
+      const { [kind]: source } = await newFolder()
+      vi.useFakeTimers({ toFake: ['Date'], now: new Date('2030-01-01') })
+      onTestFinished(() => void vi.useRealTimers())
+      const raisedTo = async (...flags: string[]): Promise<number> => {
+        vi.setSystemTime(Date.now() + MINUTE)
+        return Number(
+          /revision to (\d+)/.exec((await tryRestore(source, '--dry-run', ...flags)).stdout)?.[1],
+        )
+      }
+      const two = '--initial-cluster=default=http://localhost:2380,b=http://localhost:2390'
+      const first = await raisedTo()
+      expect(await raisedTo(two, '--first-member')).toBe(first + 6_000_000)
+      expect(await raisedTo(two)).toBe(kind === 'folder' ? 1_000_000_004 : 1_000_000_001)
+    },
+  )
+
+  test('keeps the keys of a lease, but renews it only if the revision was not raised', async () => {
+    const source = await startSource()
+    const [key, path] = [Buffer.from('held'), join(await temporaryDirectory(), 'leased.db')]
+    await source.client.ok('Lease.LeaseGrant', { ID: 7, TTL: 100 })
+    await source.client.ok('KV.Put', { key, lease: 7 })
+    writeFileSync(path, await snapshotOf(source))
+    const renewalAfter = async (...flags: string[]): Promise<unknown> => {
+      const { client } = await restore(path, ...flags)
+      const stream = client.longStream('Lease.LeaseKeepAlive', 10_000, { ID: 7 })
+      const renewal = await stream.next()
+      stream.cancel()
+      expect(await client.ok('KV.Range', { key })).toMatchObject({ kvs: [{ lease: '7' }] })
+      return renewal
     }
-    const two = '--initial-cluster=default=http://localhost:2380,b=http://localhost:2390'
-    const first = await raisedTo()
-    expect(await raisedTo(two, '--first-member')).toBe(first + 6_000_000)
-    expect(await raisedTo(two)).toBe(1_000_000_001)
+    expect(await renewalAfter()).toMatchObject({ TTL: '0' })
+    expect(await renewalAfter('--bump-revision=0')).toMatchObject({ TTL: '100' })
   })
 })
 
@@ -102,13 +125,14 @@ describe('restore FOLDER', () => {
     const { folder } = await newFolder()
     const read = { key: Buffer.from('a'), revision: 2 }
     const bumped = await restore(folder)
-    expect(bumped.stdout).toMatch(
-      /^restored revision 4 with 3 keys .*\nraised the revision to 1000000004 /,
-    )
+    const [, revision] = /^restored revision 4 with 3 keys .*\nraised the revision to (\d+) /.exec(
+      bumped.stdout,
+    )!
+    expect(Number(revision)).toBeGreaterThan(1_000_000_004)
     expect(await bumped.client.call('KV.Range', read)).toMatchObject({
       message: expect.stringContaining('compacted'),
     })
-    expect(await bumped.put('d')).toBe(1_000_000_005)
+    expect(await bumped.put('d')).toBe(Number(revision) + 1)
     const exact = await restore(folder, '--rev', '3', '--bump-revision', '0')
     expect(await exact.client.ok('KV.Range', read)).toMatchObject({
       count: '1',
@@ -126,7 +150,8 @@ describe('restore FOLDER', () => {
     expect((await tryRestore(folder, '--cluster-id', 'c3')).stderr).toContain(
       'no backups of cluster',
     )
-    expect((await tryRestore(folder, '--cluster-id', 'c1')).stdout).toContain('to 2000000004 ')
+    const two = '--initial-cluster=default=http://localhost:2380,b=http://localhost:2390'
+    expect((await tryRestore(folder, '--cluster-id', 'c1', two)).stdout).toContain('to 2000000004 ')
   })
 
   test("asks before it restores a folder whose later owner may have saved on another member's disk", async () => {
@@ -161,7 +186,8 @@ describe('restore FOLDER', () => {
 
   test('does not create a member again that has run after the same restore', async () => {
     const { folder, store } = await newFolder()
-    const { header } = await (await restore(folder)).client.ok('Maintenance.Status', {})
+    const first = await restore(folder, '--bump-revision=1000000000')
+    const { header } = await first.client.ok('Maintenance.Status', {})
     const hex = (id: string): string => BigInt(id).toString(16).padStart(16, '0')
     const note = { clusterId: hex(header.cluster_id), name: 'a', members: ['a'], appliedIndex: 1 }
     const again = () => tryRestore(folder, '--rev=4', '--bump-revision=1000000000')
