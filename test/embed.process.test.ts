@@ -181,7 +181,7 @@ describe('the options', () => {
     expectTypeOf<FlagOptions['maxTxnOps']>().toEqualTypeOf<number | undefined>()
     expectTypeOf<FlagOptions['preVote']>().toEqualTypeOf<boolean | undefined>()
     expectTypeOf<FlagOptions['autoCompactionMode']>().toEqualTypeOf<
-      'periodic' | 'revision' | undefined
+      'periodic' | 'revision' | 'space' | undefined
     >()
     expectTypeOf<FlagOptions['watchProgressNotifyInterval']>().toEqualTypeOf<string | undefined>()
     expectTypeOf<FlagOptions['listenMetricsUrls']>().toEqualTypeOf<

@@ -34,10 +34,13 @@ export function grouped(count: number): string {
   return String(count).replace(/\B(?=(\d{3})+$)/g, ',')
 }
 
-/** Rounds up: `14 s`, `3 min`, `2 h 5 min`. */
+const DAY_SECONDS = 86_400
+
+/** Rounds up: `14 s`, `3 min`, `2 h 5 min`. From two days on, it gives whole days. */
 export function roughDurationText(ms: number): string {
   const seconds = Math.ceil(ms / 1000)
   if (seconds < 60) return `${seconds} s`
   const minutes = Math.ceil(seconds / 60)
+  if (seconds >= 2 * DAY_SECONDS) return `${Math.floor(seconds / DAY_SECONDS)} days`
   return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`
 }

@@ -60,6 +60,11 @@ export class TreeIndex {
     return this.#keys.keyBytes
   }
 
+  /** The memory of the keys' versions. */
+  get versionBytes(): number {
+    return this.#versionBytes
+  }
+
   /** The memory of the index. A sweep's tombstones count once their keys have been visited. */
   get heapBytes(): number {
     return this.#keys.heapBytesWith(this.#versionBytes)

@@ -27,6 +27,7 @@ import { registerFollowerLags } from './monitoring/lag-metrics.ts'
 import { registerKeyMemory } from './monitoring/load-metrics.ts'
 import { measureSeconds } from './monitoring/measure.ts'
 import { raiseSpaceAlarm } from './services/space-guard.ts'
+import { spacePorts } from './space-limits.ts'
 import { AutoCompactor } from './upkeep/auto-compactor.ts'
 import { LeaseLoop } from './upkeep/lease-loop.ts'
 import { LogRetention } from './upkeep/log-retention.ts'
@@ -81,15 +82,19 @@ function buildLeaseLoop(core: Core, { calls }: Peers, options: MemberOptions): L
 }
 
 function buildAutoCompactor(
-  { applier, raftNode, proposer }: Core,
-  { autoCompaction, logger }: MemberOptions,
+  core: Core,
+  keyMemory: KeyMemory,
+  { autoCompaction, logger, clock, quotaBackendBytes }: MemberOptions,
 ): AutoCompactor | undefined {
   if (autoCompaction === undefined) return undefined
+  const { applier, raftNode, proposer } = core
   return new AutoCompactor(autoCompaction, {
     logger,
     currentRevision: () => applier.store.currentRevision,
     // A standby compacts only after its source.
-    isLeader: () => raftNode.isLeader && !applier.standby.isFollowing,
+    mayCompact: () =>
+      (raftNode.isLeader || autoCompaction.mode === 'space') && !applier.standby.isFollowing,
+    space: spacePorts({ ...core, store: applier.store, keyMemory, clock, quotaBackendBytes }),
     compact: (revision) => {
       const value = { revision, physical: false }
       return proposer.propose({ case: 'compaction', value }, SERVER, 'upkeep')
@@ -266,7 +271,7 @@ export function buildBackground(core: Core, input: PartsInput): Background {
     onAlarms: () => stateGuard.onAlarms(),
   })
   const startup = buildStartup(core, peers, input)
-  const autoCompactor = buildAutoCompactor(core, options)
+  const autoCompactor = buildAutoCompactor(core, keyMemory, options)
   const commitWatch = new CommitWatch({ raftNode, calls, electionTimeoutMs })
   const leadership = buildLeadership(core, { peers, stateGuard, commitWatch }, options)
   const cluster = { reports, removal, peers, stateGuard, commitWatch, leadership, startup }

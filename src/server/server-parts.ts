@@ -156,8 +156,17 @@ export function buildParts(input: PartsInput): ServerParts {
   registerGauge(
     metrics.registry,
     'quorate_auto_compaction_enabled',
-    'Whether this member has --auto-compaction-retention.',
+    'Whether this member compacts its history by itself.',
     () => Number(options.autoCompaction !== undefined),
+  )
+  registerGauge(
+    metrics.registry,
+    'quorate_history_age_seconds',
+    'How far back undo reaches: the age of the oldest revision that can be read, or 0 if unknown.',
+    () => {
+      const oldest = applier.stamps.get(Math.max(1, applier.store.compactedRevision))
+      return Math.max(0, Math.floor((options.wallMs() - (oldest?.timeMs ?? Infinity)) / 1000))
+    },
   )
   observeParts(parts, watch, options)
   return { ...parts, services, readmission, promotion, guard }

@@ -1,8 +1,9 @@
 /** `quorate doctor`: examines a running cluster, and prints what is wrong and what to do. */
 
-import { counted } from '../../base/amounts.ts'
+import { counted, roughDurationText } from '../../base/amounts.ts'
 import { backupSummaryText } from '../../client/diagnosis/backup-summary.ts'
 import { diagnose, type Diagnosis } from '../../client/diagnosis/diagnose.ts'
+import type { ClusterFacts } from '../../client/diagnosis/facts.ts'
 import { keysInUse } from '../../client/diagnosis/key-rules.ts'
 import { productionSteps, type ProductionStep } from '../../client/diagnosis/production-steps.ts'
 import { listed } from '../../client/diagnosis/verdict.ts'
@@ -19,18 +20,29 @@ export async function doctor({ options, flags }: Invocation): Promise<number> {
   const diagnosis = diagnose(facts)
   const production = productionSteps(facts)
   const backupKeys = keysInUse(facts)
+  const undoSeconds = undoSecondsOf(facts)
   if (flags.writeOut === 'json') {
-    print([jsonLine({ ...diagnosis, ...(backupKeys.length > 0 && { backupKeys }), production })])
+    const details = { ...(backupKeys.length > 0 && { backupKeys }), undoSeconds }
+    print([jsonLine({ ...diagnosis, ...details, production })])
   } else {
     print(linesOf(diagnosis).map(visible))
     // Scripts compare the standard output, so the rest goes to standard error.
     if (diagnosis.health !== 'healthy') warn('For the steps of a repair, see docs/outages.md.')
+    if (undoSeconds) warn(`Undo reaches back ${roughDurationText(undoSeconds * 1000)}.`)
     if (diagnosis.backup !== undefined) warn(backupSummaryText(diagnosis.backup))
     for (const { key, members } of backupKeys)
       warn(visible(`Backup key of ${listed(members)}: ${key}`))
     if (facts.members.ok) warn(stepLines(production).map(visible).join('\n'))
   }
   return EXIT_CODES[diagnosis.health]
+}
+
+/** A member that lags may still have history that the others have compacted. */
+function undoSecondsOf({ servers }: ClusterFacts): number | undefined {
+  const ages = servers.flatMap(
+    ({ metrics }) => (metrics.ok && metrics.value.historyAgeSeconds) || [],
+  )
+  return ages.length === 0 ? undefined : Math.min(...ages)
 }
 
 function stepLines(steps: readonly ProductionStep[]): string[] {

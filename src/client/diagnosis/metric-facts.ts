@@ -60,6 +60,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     keyMemoryLimitBytes: valueOf('quorate_key_memory_limit_bytes'),
     compactedRevision: valueOf('etcd_debugging_mvcc_compact_revision'),
     hasAutoCompaction: autoCompaction === undefined ? undefined : autoCompaction === 1,
+    historyAgeSeconds: valueOf('quorate_history_age_seconds') || undefined,
     sharedCaNameCount: valueOf('quorate_tls_shared_ca_names'),
     peerPortTrustsClients: valueOf('quorate_tls_peer_port_trusts_clients') === 1,
     standbyLagSeconds: valueOf('quorate_standby_lag_seconds'),

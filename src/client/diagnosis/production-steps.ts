@@ -47,7 +47,7 @@ function compaction({ servers }: ClusterFacts): Progress {
   const settings = servers.map(({ metrics }) =>
     metrics.ok ? metrics.value.hasAutoCompaction : undefined,
   )
-  if (settings.includes(false)) return missing('a member has no --auto-compaction-retention')
+  if (settings.includes(false)) return missing('a member has no --auto-compaction-mode space')
   return settings.includes(undefined) ? unknown('a server does not report its setting') : DONE
 }
 

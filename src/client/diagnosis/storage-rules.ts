@@ -108,7 +108,7 @@ export function compaction({ servers }: ClusterFacts): Verdict[] {
   const { revision, compacted } = newest
   const advice =
     'History grows until it fills the quota. Unless a client compacts it, as Kubernetes does, ' +
-    'check that every member has --auto-compaction-retention, such as 1h.'
+    'give every member --auto-compaction-mode space or, on etcd, --auto-compaction-retention 1h.'
   if (compacted > 0) {
     const problem = `The history holds ${grouped(revision - compacted)} revisions since its last compaction.`
     return revision - compacted > MAX_HISTORY ? [warning(problem, advice)] : []

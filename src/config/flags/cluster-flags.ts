@@ -105,14 +105,14 @@ export const CLUSTER_FLAGS = {
     placeholder: 'mode',
     default: 'periodic',
     description:
-      'periodic to measure --auto-compaction-retention in time, or revision to count revisions',
-    ...choice(['periodic', 'revision']),
+      'space to keep history while there is room, periodic to keep it for --auto-compaction-retention, or revision to count revisions',
+    ...choice(['periodic', 'revision', 'space']),
   },
   'auto-compaction-retention': {
     placeholder: 'length',
     default: '0',
     description:
-      'history to keep: a duration, a number of hours, or a number of revisions; 0 keeps everything',
+      'history to keep: a duration, a number of hours, or a number of revisions; 0 keeps everything, or at least five minutes in the mode space',
     parse: anyText,
   },
   'feature-gates': {

@@ -85,6 +85,13 @@ export class KeyMemory {
     return (this.#countedBytes(this.#heapBytes) * this.limitBytes) / this.#fixedLimit(0)
   }
 
+  /** Returns what `bytes` would be if the index had only live keys, and took `indexBytes`. */
+  liveBytes(indexBytes: number): number {
+    const otherBytes = this.#estimate - this.#ports.applier.store.index.heapBytes
+    const bytes = indexBytes + otherBytes + this.#leasedKeys * LEASED_TOMBSTONE_BYTES
+    return (bytes * this.limitBytes) / this.#fixedLimit(0)
+  }
+
   get isFull(): boolean {
     this.#noteCompaction()
     const limit = this.#alarmBytes

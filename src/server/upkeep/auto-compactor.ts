@@ -1,16 +1,19 @@
 /**
- * Compacts old revisions automatically, with etcd's rules and log lines.
+ * Compacts old revisions automatically, with etcd's log lines. The first two rules are etcd's too.
  *
  *     revision:  every 5 minutes, compacts to the current revision minus the retention
  *     periodic:  samples the revision ten times per interval (the retention, at most an hour),
  *                and once per interval compacts to the sample from one retention period ago
+ *     space:     compacts only what there is no room for (space-schedule.ts)
  *
- * Only the leader compacts. The others also take samples, so that a new leader need not start over.
+ * In etcd's modes only the leader compacts. The others take samples too, for when they lead.
  */
 
 import type { LogFields, Logger } from '../../base/ports.ts'
 import type { AutoCompaction } from '../../config/retention.ts'
 import { inBackground } from '../job.ts'
+import type { Schedule } from './compaction-schedule.ts'
+import { SpaceSchedule, type SpacePorts } from './space-schedule.ts'
 
 /** The error 'compacted' means that someone else compacted first, which counts as success. */
 export type CompactionOutcome =
@@ -20,7 +23,8 @@ export type CompactionOutcome =
 export interface AutoCompactorPorts {
   readonly logger: Logger
   readonly currentRevision: () => number
-  readonly isLeader: () => boolean
+  readonly mayCompact: () => boolean
+  readonly space: SpacePorts
   /** Proposes the compaction, like a client's request. Never rejects. */
   readonly compact: (revision: number) => Promise<CompactionOutcome>
 }
@@ -34,7 +38,7 @@ export class AutoCompactor {
   readonly #ports: AutoCompactorPorts
   #nowMs = 0
   #nextCheckMs: number | undefined
-  #isCompacting = false
+  #isChecking = false
   #stopped = false
 
   /** The retention must be above zero; zero disables auto compaction. */
@@ -42,14 +46,16 @@ export class AutoCompactor {
     this.#schedule =
       compaction.mode === 'revision'
         ? new RevisionSchedule(compaction.retention)
-        : new PeriodicSchedule(compaction.retentionMs)
+        : compaction.mode === 'space'
+          ? new SpaceSchedule(compaction.retentionMs, ports.space)
+          : new PeriodicSchedule(compaction.retentionMs)
     this.#ports = ports
   }
 
   /** Runs on every heartbeat, many times per tenth of the retention. `nowMs` is monotonic. */
   tick(nowMs: number): void {
     this.#nowMs = nowMs
-    if (this.#stopped || this.#isCompacting) return
+    if (this.#stopped || this.#isChecking) return
     if (this.#nextCheckMs === undefined) this.#beginWait()
     else if (nowMs >= this.#nextCheckMs) inBackground('the auto compaction', this.#check())
   }
@@ -69,9 +75,11 @@ export class AutoCompactor {
   }
 
   async #check(): Promise<void> {
-    if (this.#ports.isLeader()) {
-      const revision = this.#schedule.due(this.#ports.currentRevision(), this.#nowMs)
-      if (revision !== undefined) await this.#compact(revision)
+    if (this.#ports.mayCompact()) {
+      this.#isChecking = true
+      const revision = await this.#schedule.due(this.#ports.currentRevision(), this.#nowMs)
+      if (revision !== undefined && !this.#stopped) await this.#compact(revision)
+      this.#isChecking = false
     }
     this.#beginWait()
   }
@@ -81,12 +89,10 @@ export class AutoCompactor {
     const { mode, fields, checkIntervalMs } = this.#schedule
     const startMs = this.#nowMs
     logger.info(`starting auto ${mode} compaction`, { revision, ...fields })
-    this.#isCompacting = true
     const outcome = await compact(revision)
-    this.#isCompacting = false
     if (this.#stopped) return
     if (outcome.ok || outcome.error === 'compacted') {
-      this.#schedule.onCompacted(revision, this.#nowMs)
+      this.#schedule.onCompacted?.(revision, this.#nowMs)
       const tookMs = Math.round(this.#nowMs - startMs)
       logger.info(`completed auto ${mode} compaction`, { revision, ...fields, 'took-ms': tookMs })
       return
@@ -98,18 +104,6 @@ export class AutoCompactor {
       error: outcome.error,
     })
   }
-}
-
-/** Decides when to compact, and to which revision. */
-interface Schedule {
-  readonly mode: AutoCompaction['mode']
-  readonly checkIntervalMs: number
-  readonly fields: LogFields
-  /** Called at startup and after every check. */
-  sample(currentRevision: number, nowMs: number): void
-  /** Returns the revision to compact to; undefined if it is too early or nothing is new. */
-  due(currentRevision: number, nowMs: number): number | undefined
-  onCompacted(revision: number, nowMs: number): void
 }
 
 class RevisionSchedule implements Schedule {

@@ -41,7 +41,8 @@ class Harness {
     this.compactor = new AutoCompactor(compaction, {
       logger,
       currentRevision: () => this.revision,
-      isLeader: () => this.isLeader,
+      mayCompact: () => this.isLeader,
+      space: undefined as never,
       compact: async (revision) => {
         this.compactions.push({ atMs: this.#nowMs, revision })
         return this.outcome
@@ -55,6 +56,7 @@ class Harness {
       const before = this.compactions.length
       this.revision = this.revisionAt?.(this.#nowMs) ?? this.revision
       this.compactor.tick(this.#nowMs)
+      await Promise.resolve()
       if (this.compactions.length > before) await turns()
     }
   }
