@@ -39,6 +39,7 @@ import { benchFollowers, followersTable } from './watch/followers.ts'
 import { benchSlowWatcher, slowWatcherTable } from './watch/slow-watcher.ts'
 import { benchWatchFanout, watchFanoutTable } from './watch/watch-fanout.ts'
 import { benchWatchLag, watchLagTable } from './watch/watch-lag.ts'
+import { benchHistory, historyTable } from './history/full-history.ts'
 import { benchYear } from './year/scenario.ts'
 
 interface Result {
@@ -109,6 +110,10 @@ const benchmarks: Readonly<
   async followers([target], options) {
     const samples = await benchFollowers(target!, options)
     return { samples, text: followersTable(samples) }
+  },
+  async history([target], options) {
+    const samples = await benchHistory(target!, options)
+    return { samples, text: historyTable(samples) }
   },
   async 'watch-lag'(targets, options) {
     const samples = await benchWatchLag(targets, options)
@@ -186,6 +191,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   'fail-over': ['--nodes', '3', '--rounds', '50'],
   'watch-fanout': ['--clients', '1,100,1000'],
   followers: ['--only', 'quorate', '--nodes', '3', '--clients', '1500', '--seconds', '30'],
+  history: ['--only', 'quorate', '--seconds', '240'],
   'watch-lag': ['--clients', '128', '--value-bytes', '100000', '--seconds', '20'],
   'slow-watcher': ['--clients', '128', '--value-bytes', '50000', '--seconds', '1.5'],
 }

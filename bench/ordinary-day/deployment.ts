@@ -51,7 +51,11 @@ export async function deploy(
   return { label: target.label, cluster, clients }
 }
 
-function limited(target: Target, { memoryMib, milliCores }: Options, cleanup: Cleanup): string[] {
+export function limited(
+  target: Target,
+  { memoryMib, milliCores }: Options,
+  cleanup: Cleanup,
+): string[] {
   const groups = new Cgroups(cleanup)
   if (milliCores !== undefined) groups.limitCpu(milliCores)
   const flags = target.kind === 'quorate' ? groups.limitMemoryOrFlags(memoryMib) : []
