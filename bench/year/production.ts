@@ -8,6 +8,8 @@ import type { Member } from './member.ts'
 import type { Site } from './site.ts'
 
 const ENABLE = 'sudo systemctl enable --now quorate &&'
+/** The run starts on release 0.11.0, which lacks the first of these modes. */
+const [SPACE, PERIODIC] = ['COMPACTION_MODE=space', 'COMPACTION_RETENTION=1h']
 /** kube-apiserver can log in only with a certificate. Every other client then needs one too. */
 const REQUIRE_CERTIFICATES = `
 echo ETCD_TRUSTED_CA_FILE=/etc/quorate/ca.pem | sudo tee -a /etc/quorate/quorate.env
@@ -57,7 +59,8 @@ export class Production {
   /** Runs step 3 up to the start. */
   async configure(member: Member, release: string): Promise<void> {
     await member.install(release)
-    await this.site.run(member.number, before(startBlock(member), ENABLE) + REQUIRE_CERTIFICATES)
+    const settings = replaced(before(startBlock(member), ENABLE), SPACE, PERIODIC)
+    await this.site.run(member.number, settings + REQUIRE_CERTIFICATES)
   }
 
   async markExisting(member: Member): Promise<void> {

@@ -24,7 +24,7 @@ x-settings: &settings
   ETCD_HOST_WHITELIST: localhost,127.0.0.1,n1,n2,n3
   ETCD_INITIAL_CLUSTER: n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
   ETCD_INITIAL_CLUSTER_TOKEN: compose
-  ETCD_AUTO_COMPACTION_RETENTION: 1h
+  ETCD_AUTO_COMPACTION_MODE: space
   # These come from your shell or from a .env file, if they are set there.
   ETCD_BACKUP_TO:
   ETCD_BACKUP_S3_ENDPOINT:

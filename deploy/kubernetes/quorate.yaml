@@ -143,8 +143,8 @@ spec:
             - name: ETCD_REJOIN_AFTER_LOSS
               value: 'true'
             - { name: ETCD_MEMORY_BUDGET, value: "536870912" }
-            - name: ETCD_AUTO_COMPACTION_RETENTION
-              value: "1h"
+            - name: ETCD_AUTO_COMPACTION_MODE
+              value: "space"
           # Allows five minutes for the start before the liveness probe takes over.
           startupProbe:
             httpGet: { path: /livez, port: metrics }

@@ -37,6 +37,15 @@ test.each(['', '0', '00', '0s', '0h0m', '-0s'])('%j turns it off', (text) => {
   if (!/[hms]/.test(text)) expect(revision(text)).toEqual({ ok: true, value: undefined })
 })
 
+test.each([
+  ['0', 300_000],
+  ['', 300_000],
+  ['24', 86_400_000],
+  ['1m', 60_000],
+])('the mode space with %j spares %i ms', (text, retentionMs) => {
+  expect(parseRetention('space', text)).toEqual({ ok: true, value: { mode: 'space', retentionMs } })
+})
+
 test('a period is at least one millisecond', () => {
   expect(periodic('1ns')).toMatchObject({ value: { retentionMs: 1 } })
 })

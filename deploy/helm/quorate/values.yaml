@@ -31,7 +31,8 @@ topologySpreadConstraints: []
 
 # More server settings, as variables: --quota-backend-bytes is ETCD_QUOTA_BACKEND_BYTES.
 settings:
-  ETCD_AUTO_COMPACTION_RETENTION: 1h
+  # Keeps history for as long as there is room.
+  ETCD_AUTO_COMPACTION_MODE: space
 
 # Lets a drain evict only one member at a time. Needs at least three members.
 disruptionBudget:

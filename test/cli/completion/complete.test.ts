@@ -51,7 +51,7 @@ test.for<[string, string[]]>([
   ['backup ', ['folder']],
   ['lock name -- ', ['program']],
   ['--log-level=w', ['--log-level=warn']],
-  ['--auto-compaction-mode ', ['periodic', 'revision']],
+  ['--auto-compaction-mode ', ['periodic', 'revision', 'space']],
   ['--cert-file ', ['file']],
   ['get ', ['app/', 'many/']],
   ['get -- ', ['-x', 'app/', 'many/']],
