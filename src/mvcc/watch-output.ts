@@ -23,6 +23,8 @@ export interface EventsOutput {
   /** The same list as `events`, once it has been copied and may be appended to. */
   ownEvents: Uint8Array[] | undefined
   bytes: number
+  /** Whether it was queued as its watcher's tail, which later events may join. */
+  readonly mayGrow: boolean
   /** Set for a revision that streams share. It has an output to itself. */
   readonly shared: SharedEvents | undefined
   readonly fragment: boolean

@@ -389,6 +389,7 @@ export class WatchStream {
         events,
         ownEvents: undefined,
         bytes,
+        mayGrow,
         shared,
         fragment,
       }
@@ -425,7 +426,7 @@ export class WatchStream {
       this.#resume()
     }
     if (output.type !== 'events') return output
-    const watcher = this.#watchers.get(output.watchId)
+    const watcher = output.mayGrow ? this.#watchers.get(output.watchId) : undefined
     if (watcher?.tail === output) watcher.tail = undefined
     this.#count(output, -1)
     this.#resume()

@@ -65,7 +65,7 @@ export class OutputReader {
       this.#events.push(encodeEvent({ type: type === 0 ? 'put' : 'delete', record: kv!, previous }))
     if (fragment) return 'busy'
     this.#endResponse()
-    const rest = { ownEvents: undefined, bytes: 0, shared: undefined }
+    const rest = { ownEvents: undefined, mayGrow: false, bytes: 0, shared: undefined }
     return { ...response.output, ...rest, type: 'events', events: this.#events.splice(0) }
   }
 
