@@ -12,7 +12,7 @@ import type { Client, ConnectOptions } from './client/library/types.ts'
 import { MONOTONIC_CLOCK } from './client/locks/alarm-clock.ts'
 
 export { ClientError, type ClientErrorCode } from './client/client-error.ts'
-export type { AnyKey, ClientTlsOptions } from './client/cluster-address.ts'
+export type { AnyKey, ClientTlsOptions, IdentityToken } from './client/cluster-address.ts'
 export type * from './client/library/types.ts'
 export { watchConfig } from './client/settings/watch-config.ts'
 export type { ConfigOptions, ConfigSchema, WatchedConfig } from './client/settings/config-types.ts'

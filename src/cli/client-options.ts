@@ -20,7 +20,10 @@ export interface ClientFlags {
   readonly insecureSkipTlsVerify?: boolean
   readonly user?: string | undefined
   readonly password?: string | undefined
-  readonly authJwtToken?: string
+  readonly passwordFile?: string | undefined
+  readonly tokenFile?: string | undefined
+  readonly tokenCommand?: string | undefined
+  readonly authJwtToken?: string | undefined
   readonly dialTimeout: number
   readonly commandTimeout: number
   readonly keepaliveTime?: number
@@ -39,6 +42,9 @@ export const OFFLINE: ClientOptions = {
   callTimeoutMs: 0,
 }
 
+/** Loaded only if a flag names a file or a command. */
+const sources = () => import('../client/secret-sources.ts')
+
 const RENEWALS: RenewalLogger = {
   info: (message) => warn(`quorate: ${message}`),
   warn: (message, fields) => warn(`quorate: ${message}: ${String(fields?.['reason'])}`),
@@ -50,6 +56,7 @@ export async function clientOptions(
   input = new Input(),
   prompt = 'Password: ',
 ): Promise<ClientOptions> {
+  checkCredentials(flags)
   const { authJwtToken: token = '', keepaliveTime = 0 } = flags
   return {
     endpoints: await endpointsOf(flags),
@@ -67,6 +74,22 @@ export async function clientOptions(
   }
 }
 
+/** Throws if a flag lacks its partner, or if the flags give two ways to log in. */
+export function checkCredentials(flags: Partial<ClientFlags>): void {
+  const { cert, key, user = '', password, passwordFile, tokenFile, tokenCommand } = flags
+  if (!cert !== !key) throw new UsageError('--cert and --key must be used together')
+  if (passwordFile && user === '') throw new UsageError('--password-file needs --user')
+  const ways = Object.entries({
+    '--password-file': passwordFile,
+    '--token-file': tokenFile,
+    '--token-command': tokenCommand,
+    // etcdctl accepts these together, so they count as one.
+    'a password or --auth-jwt-token': password || splitLogin(user)[1] || flags.authJwtToken,
+  }).flatMap(([way, value]) => (value ? [way] : []))
+  if (ways.length < 2) return
+  throw new UsageError(`${ways[0]} cannot be used with ${ways[1]}; check their variables too`)
+}
+
 async function endpointsOf(flags: ClientFlags): Promise<readonly string[]> {
   const { discoverySrv = '', discoverySrvName = '', insecureDiscovery = true } = flags
   if (discoverySrv === '') return flags.endpoints
@@ -76,7 +99,6 @@ async function endpointsOf(flags: ClientFlags): Promise<readonly string[]> {
 
 async function tlsOf(flags: ClientFlags): Promise<DialTls | undefined> {
   const { cacert = '', cert = '', key = '', discoverySrv = '' } = flags
-  if ((cert === '') !== (key === '')) throw new UsageError('--cert and --key must be used together')
   // DNS answers are not authenticated, so the certificate must be valid for the domain itself.
   const checksDomain = discoverySrv !== '' && flags.insecureDiscovery === false
   const tls = {
@@ -92,10 +114,13 @@ async function tlsOf(flags: ClientFlags): Promise<DialTls | undefined> {
 }
 
 async function loginOf(
-  { user = '', password = '' }: ClientFlags,
+  flags: ClientFlags,
   input: Input,
   prompt: string,
 ): Promise<ClientOptions['user']> {
+  const { user = '', password = '' } = flags
+  const source = secretSourceOf(flags)
+  if (source !== undefined) return { name: splitLogin(user)[0], password: source }
   if (user === '') return undefined
   if (password !== '') return { name: user, password }
   const [name, given] = splitLogin(user)
@@ -105,6 +130,14 @@ async function loginOf(
   }
   // As in etcdctl, an empty password means no login: a client certificate may name the user.
   return secret === '' ? undefined : { name, password: secret }
+}
+
+function secretSourceOf(flags: ClientFlags): (() => Promise<string>) | undefined {
+  const { passwordFile, tokenFile, tokenCommand } = flags
+  if (passwordFile) return async () => (await sources()).passwordOfFile(passwordFile)
+  if (tokenFile) return async () => (await sources()).tokenOfFile(tokenFile)
+  if (tokenCommand) return async () => (await sources()).tokenOfCommand(tokenCommand)
+  return undefined
 }
 
 export function splitLogin(text: string): [name: string, password?: string] {

@@ -3,7 +3,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 
 /** The server also accepts a flag with one dash. */
-const SECRET_FLAG = /^--?(?:(?:[a-z-]+-)?(?<!no-)password|auth-jwt-token|discovery-token)$/
+const SECRET_FLAG =
+  /^--?(?:(?:[a-z-]+-)?(?<!no-)password|auth-jwt-token|discovery-token|token-command)$/
 const USER_FLAG = /^--?(?:[a-z-]+-)?user$/
 /** A title cannot be longer than the original command line, so the mask has one character. */
 const MASK = '*'

@@ -9,6 +9,7 @@ import type { CertificateChecks, ClientTlsOptions, ClusterAddress } from './clus
 import type { Credentials } from './dial-options.ts'
 import type { ClientOptions } from './etcd-client.ts'
 import { checked, checkNames } from './library/option-check.ts'
+import { tokenOfCommand, tokenOfFile } from './secret-sources.ts'
 
 const DIAL_TIMEOUT_MS = 2000
 const CALL_TIMEOUT_MS = 5000
@@ -18,15 +19,25 @@ const TLS_OPTIONS = `ca cert key servername checkServerIdentity rejectUnauthoriz
   honorCipherOrder maxVersion minVersion passphrase pfx privateKeyEngine privateKeyIdentifier
   secureOptions secureProtocol sessionIdContext sessionTimeout sigalgs ticketKeys`.split(/\s+/)
 
-export function optionsOfAddress({ endpoints, user, tls }: ClusterAddress): ClientOptions {
+export function optionsOfAddress(address: ClusterAddress): ClientOptions {
+  const { endpoints, tls } = address
   return {
     endpoints: endpointList(endpoints ?? '127.0.0.1:2379'),
     flagNames: 'library',
     tls: tls && { credentials: credentialSource(tls), rejectUnauthorized: true },
-    user: user && checked(user, ['name', 'password']),
+    user: loginOf(address),
     dialTimeoutMs: DIAL_TIMEOUT_MS,
     callTimeoutMs: CALL_TIMEOUT_MS,
   }
+}
+
+function loginOf({ user, identityToken }: ClusterAddress): ClientOptions['user'] {
+  if (!identityToken) return user && checked(user, ['name', 'password'])
+  if (user) throw new TypeError('pass either user or identityToken')
+  const { file, command, user: name = '' } = checked(identityToken, ['file', 'command', 'user'])
+  if (file && !command) return { name, password: () => tokenOfFile(file) }
+  if (command && !file) return { name, password: () => tokenOfCommand(command) }
+  throw new TypeError('identityToken needs either a file or a command')
 }
 
 /** Splits a string at its commas, so that a program can pass `ETCDCTL_ENDPOINTS` as it is. */

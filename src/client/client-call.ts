@@ -27,6 +27,18 @@ export class CallError extends Error {
   }
 }
 
+/**
+ * A login has expired, and its file or command has no valid secret yet. That may change at any
+ * moment, so watches and locks keep trying.
+ */
+export class RenewalError extends Error {
+  override readonly name = 'RenewalError'
+
+  constructor(cause: unknown) {
+    super(`cannot log in again: ${reasonOf(cause)}`, { cause })
+  }
+}
+
 /** Successful calls share this status, because an error's stack trace is expensive. */
 const SUCCESS = new CallError(STATUS.OK, '')
 

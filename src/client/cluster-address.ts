@@ -21,6 +21,15 @@ interface TlsFunction extends NoOptions {
   (): ClientTlsOptions
 }
 
+/** The source of an identity token: a file or a command. It is read again for each login. */
+export interface IdentityToken {
+  readonly file?: string | undefined
+  /** Runs in a shell, and prints the token. */
+  readonly command?: string | undefined
+  /** The name to send with the token. A token of a company login needs none. */
+  readonly user?: string | undefined
+}
+
 /** The cluster to connect to, and the credentials. */
 export interface ClusterAddress {
   /**
@@ -29,6 +38,8 @@ export interface ClusterAddress {
    */
   readonly endpoints?: string | readonly string[] | undefined
   readonly user?: { readonly name: string; readonly password: string } | undefined
+  /** Logs in with a token instead of `user`. */
+  readonly identityToken?: IdentityToken | undefined
   /** A function is called for each connection, so it can read a certificate that gets renewed. */
   readonly tls?: ClientTlsOptions | TlsFunction | undefined
 }

@@ -13,6 +13,7 @@ import {
   MaintenanceService,
 } from '../codec/generated/etcdserverpb.ts'
 import {
+  RenewalError,
   unsentError,
   type CallError,
   type CallOptions,
@@ -309,7 +310,12 @@ export class EtcdClient implements Channel {
   ): Promise<void> {
     const { dialTimeoutMs, callTimeoutMs: timeoutMs } = this.#options
     if (this.#ticket && (await isAccepted(connection, this.#ticket, dialTimeoutMs))) return
-    this.#ticket = await logIn(connection, user, { timeoutMs, needsLeader })
+    try {
+      this.#ticket = await logIn(connection, user, { timeoutMs, needsLeader })
+    } catch (error) {
+      const mayChange = this.#ticket !== undefined && typeof user.password !== 'string'
+      throw mayChange && !isMemberFailure(error) ? new RenewalError(error) : error
+    }
   }
 }
 

@@ -8,18 +8,22 @@ import { isMemberFailure } from './retry-policy.ts'
 import { startLimit } from './time-limit.ts'
 
 export interface UserPassword {
+  /** May be empty if the password is an identity token, which names its user. */
   readonly name: string
-  readonly password: string
+  /** A function is called for each login, so that it can return a new token. */
+  readonly password: string | (() => Promise<string>)
 }
 
 export async function logIn(
   connection: ClientConnection,
-  user: UserPassword,
+  { name, password }: UserPassword,
   options: CallOptions,
 ): Promise<Ticket> {
   const { path, client: codec } = AuthService.authenticate
+  const secret = typeof password === 'string' ? password : await password()
+  const request = codec.encode({ name, password: secret })
   try {
-    const response = await connection.start(path, options).exchange(codec.encode(user))
+    const response = await connection.start(path, options).exchange(request)
     return { token: codec.decode(response).token }
   } catch (error) {
     // While authentication is off, the client continues without a token.

@@ -1,7 +1,7 @@
 /** Decides which failed calls are sent again. */
 
 import { STATUS } from '../rpc/status.ts'
-import { CallError, hasCode } from './client-call.ts'
+import { CallError, hasCode, RenewalError } from './client-call.ts'
 import { DialError } from './dial-errors.ts'
 import { isRefusal } from './refusals.ts'
 
@@ -66,7 +66,8 @@ export function commandRule(path: string): CallRule {
  * this rule. A write that failed this way may have taken effect.
  */
 export function isTemporary(error: unknown): boolean {
-  if (!(error instanceof CallError)) return error instanceof DialError
+  if (error instanceof DialError || error instanceof RenewalError) return true
+  if (!(error instanceof CallError)) return false
   if (error.renewsLogin || isMemberFailure(error)) return true
   // etcd leaves some failures unclassified, such as "raft proposal dropped" during an election.
   if (hasCode(error, STATUS.UNKNOWN, STATUS.CANCELLED, STATUS.INTERNAL)) return true
@@ -81,6 +82,7 @@ export function isTemporary(error: unknown): boolean {
 
 /** The server refused the call without running it, and a new login may help. */
 export function isStaleLogin(error: unknown): boolean {
+  if (hasCode(error, STATUS.UNAUTHENTICATED)) return true
   return isRefusal(error, 'invalid-auth-token', 'auth-old-revision', 'user-empty')
 }
 

@@ -16,7 +16,7 @@ export async function withReadableKeys(
   client: EtcdClient,
   user: string | undefined,
 ): Promise<unknown> {
-  if (user === undefined || !isRefusal(error, 'permission-denied')) return error
+  if (!user || !isRefusal(error, 'permission-denied')) return error
   const ranges = await readableRanges(client, user).catch(() => undefined)
   if (ranges === undefined) return error
   const shown = ranges.slice(0, SHOWN_MAX).join(', ') || 'no keys'

@@ -4,11 +4,12 @@ import { reasonOf } from '../../base/reason.ts'
 import { checkOfCommand } from '../../discovery/client/health-check.ts'
 import { shellQuoted } from '../../transfer/env-format.ts'
 import { maskSecrets } from '../../transfer/secret-shapes.ts'
+import { LOGIN_VARIABLES } from '../tables/global-flags.ts'
 
 /** The variable that names the new file. */
 export const CANDIDATE = 'QUORATE_CANDIDATE'
 
-const LOGIN = 'ETCDCTL_USER ETCDCTL_PASSWORD ETCDCTL_AUTH_JWT_TOKEN'
+const LOGIN = LOGIN_VARIABLES.join(' ')
 
 /** Returns the reason if the command fails. A command that overruns is killed with its children. */
 export async function failureOf(

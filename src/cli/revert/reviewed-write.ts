@@ -34,6 +34,14 @@ export const EXIT_KEYS_LEFT = 3
 const MEMORY_STOP_NOTE = 'a member has run out of memory; waiting until writes resume'
 const UNMARKED_WARNING = 'Warning: programs that follow these keys may see a part of this write'
 
+/** The flags that an undo repeats. --token-command is left out, because it may hold a secret. */
+const KEPT_FLAGS = {
+  cacert: '--cacert',
+  cert: '--cert',
+  key: '--key',
+  passwordFile: '--password-file',
+  tokenFile: '--token-file',
+}
 const TLS_SWITCHES = {
   insecureTransport: '--insecure-transport',
   insecureSkipTlsVerify: '--insecure-skip-tls-verify',
@@ -207,8 +215,8 @@ export function revertLine(
     ...(isGiven('endpoints') || isGiven('discoverySrv')
       ? ['--endpoints', options.endpoints.join()]
       : []),
-    ...['cacert', 'cert', 'key'].flatMap((name) => {
-      return isGiven(name) ? [`--${name}`, String(command.getOptionValue(name))] : []
+    ...Object.entries(KEPT_FLAGS).flatMap(([name, flag]) => {
+      return isGiven(name) ? [flag, String(command.getOptionValue(name))] : []
     }),
     ...Object.entries(TLS_SWITCHES).flatMap(([name, flag]) => {
       return isGiven(name) ? [`${flag}=${String(command.getOptionValue(name))}`] : []

@@ -4,12 +4,13 @@ import { mergeLayers, type FolderState } from '../../client/settings/config-laye
 import type { Variables } from '../../supervision/program.ts'
 import { toText, type Bytes } from '../../transfer/byte-text.ts'
 import { nameOf, type FileEntry } from '../../transfer/file-keys.ts'
+import { LOGIN_VARIABLES } from '../tables/global-flags.ts'
 import { choosesCode } from './code-variables.ts'
 
 /** Linux limits one `NAME=value`, with its final zero byte, and macOS all of them together. */
 const VARIABLE_BYTES = 128 * 1024
 const TOTAL_BYTES = 1024 * 1024
-const LOGIN = ['USER', 'PASSWORD', 'AUTH_JWT_TOKEN', 'CERT', 'KEY'].map((one) => `ETCDCTL_${one}`)
+const LOGIN = [...LOGIN_VARIABLES, 'ETCDCTL_CERT', 'ETCDCTL_KEY']
 
 /** Throws if a setting cannot be a variable. `allowed` names variables that may choose code. */
 export function variablesOf({ layers }: FolderState, allowed: readonly string[]): Variables {

@@ -34,6 +34,13 @@ export const CONNECTION_FLAGS: readonly FlagSpec[] = [
     kind: 'user',
   },
   { syntax: '--password <text>', help: 'password of --user' },
+  { syntax: '--password-file <file>', help: 'file with the password of --user', ...FILE },
+  { syntax: '--token-file <file>', help: 'log in with the identity token in this file', ...FILE },
+  {
+    syntax: '--token-command <command>',
+    help: 'log in with the identity token that this shell command prints',
+    parse: parseNonEmpty,
+  },
   { syntax: '--auth-jwt-token <token>', help: 'use this token instead of logging in' },
   { syntax: '--cacert <file>', help: "CA that signed the server's certificate", ...FILE },
   { syntax: '--cert <file>', help: 'client certificate', ...FILE },
@@ -73,6 +80,16 @@ export const CONNECTION_FLAGS: readonly FlagSpec[] = [
   },
   { syntax: '--max-recv-bytes <bytes>', help: 'refuse a larger response', parse: parseWholeNumber },
   { syntax: '--debug', help: 'log connections and calls to standard error' },
+]
+
+/** The variables that hold a login. A program that gets its settings from us does not get them. */
+export const LOGIN_VARIABLES = [
+  'ETCDCTL_USER',
+  'ETCDCTL_PASSWORD',
+  'ETCDCTL_PASSWORD_FILE',
+  'ETCDCTL_TOKEN_FILE',
+  'ETCDCTL_TOKEN_COMMAND',
+  'ETCDCTL_AUTH_JWT_TOKEN',
 ]
 
 export const HEX_FLAG: FlagSpec = {

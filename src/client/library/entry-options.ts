@@ -9,7 +9,7 @@ import { wholeNumber } from './messages.ts'
 import { Namespace } from './namespace.ts'
 import { checked } from './option-check.ts'
 
-const SHARED = ['endpoints', 'user', 'tls', 'namespace', 'timeoutMs', 'onProblem']
+const SHARED = ['endpoints', 'user', 'identityToken', 'tls', 'namespace', 'timeoutMs', 'onProblem']
 
 export interface EntryOptions<Options> {
   /** A copy of the caller's object. */

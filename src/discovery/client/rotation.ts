@@ -49,7 +49,7 @@ interface Found extends ScopeContents {
 /** Names the cluster's user, or else the account on this machine. */
 export function operatorName({ user }: ClientOptions): string {
   try {
-    return user?.name ?? `${userInfo().username}@${hostname()}`
+    return user?.name || `${userInfo().username}@${hostname()}`
   } catch {
     // A container's user may have no name.
     return hostname()
