@@ -80,6 +80,9 @@ export const EXAMPLES = [
   'quorate role list',
   'quorate role grant-permission reader read /config/ --prefix',
   'quorate role revoke-permission reader /config/ --prefix',
+  'quorate context add prod --endpoints https://10.0.0.1:2379 --cacert ca.pem --user ann',
+  'quorate context list',
+  'quorate context remove prod',
 
   'quorate snapshot save backup.db',
   'quorate snapshot status backup.db -w table',

@@ -23,10 +23,24 @@ export async function exitCodeOf(
   }
 }
 
-/** Appends advice to a server's error that does not say what to do. */
+/**
+ * Adds the context to each command that `text` advises, so that it goes to the same cluster. Advice
+ * that may be meant for another cluster stays as it is.
+ */
+export function withContext(text: string, command: Command): string {
+  const { context } = command.opts<{ context?: string }>()
+  const hasTwoClusters = command.options.some(({ long = '' }) => /^--(from|dest)-user$/.test(long))
+  if (context === undefined || hasTwoClusters) return text
+  return text.replaceAll(
+    /"quorate (?!context|promote|standby)/g,
+    (start) => `${start}--context ${context} `,
+  )
+}
+
+/** Appends advice to a server's error that does not say what to do, and adds the context. */
 export function withHint(reason: string, command: Command): string {
   const hint = hintFor(reason, command)
-  return hint === undefined ? reason : `${reason}: ${hint}`
+  return withContext(hint === undefined ? reason : `${reason}: ${hint}`, command)
 }
 
 function hintFor(reason: string, { options }: Command): string | undefined {

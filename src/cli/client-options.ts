@@ -10,6 +10,7 @@ import { warn } from './output.ts'
 
 export interface ClientFlags {
   readonly endpoints: readonly string[]
+  readonly context?: string
   readonly discoverySrv?: string
   readonly discoverySrvName?: string
   readonly insecureDiscovery?: boolean
@@ -32,6 +33,8 @@ export interface ClientFlags {
   readonly maxRecvBytes?: number
   readonly debug?: boolean
 }
+
+type AskPassword = () => Promise<string | undefined>
 
 /** For commands that call no server. */
 export const OFFLINE: ClientOptions = {
@@ -56,12 +59,31 @@ export async function clientOptions(
   input = new Input(),
   prompt = 'Password: ',
 ): Promise<ClientOptions> {
+  const { context } = flags
+  if (context === undefined) return optionsOf(flags, () => input.password(prompt))
+  const saved = await flagsOfContext(context, flags)
+  // Standard output may be redirected.
+  const ask = () => input.password(`Password of ${saved.user} at ${context}: `, process.stderr)
+  const flagNames = { endpoints: '"quorate context add"', prefix: '--' }
+  return { ...(await optionsOf(saved, ask)), context, flagNames }
+}
+
+/** A login on the command line replaces the context's, so that an operator can act as root. */
+async function flagsOfContext(name: string, given: ClientFlags): Promise<ClientFlags> {
+  const { readContext } = await import('./contexts/context-store.ts')
+  const { user, passwordFile, tokenFile, tokenCommand, ...connection } = await readContext(name)
+  const hasLogin = given.user || given.tokenFile || given.tokenCommand || given.authJwtToken
+  const login = hasLogin ? {} : { user, passwordFile, tokenFile, tokenCommand }
+  return { ...connection, ...login, ...given, endpoints: connection.endpoints }
+}
+
+async function optionsOf(flags: ClientFlags, ask: AskPassword): Promise<ClientOptions> {
   checkCredentials(flags)
   const { authJwtToken: token = '', keepaliveTime = 0 } = flags
   return {
     endpoints: await endpointsOf(flags),
     tls: await tlsOf(flags),
-    ...(token === '' ? { user: await loginOf(flags, input, prompt) } : { user: undefined, token }),
+    ...(token === '' ? { user: await loginOf(flags, ask) } : { user: undefined, token }),
     dialTimeoutMs: flags.dialTimeout,
     callTimeoutMs: flags.commandTimeout,
     keepalive: {
@@ -113,18 +135,14 @@ async function tlsOf(flags: ClientFlags): Promise<DialTls | undefined> {
   return { ...tls, credentials: clientCredentials(cacert, cert, key, RENEWALS) }
 }
 
-async function loginOf(
-  flags: ClientFlags,
-  input: Input,
-  prompt: string,
-): Promise<ClientOptions['user']> {
+async function loginOf(flags: ClientFlags, ask: AskPassword): Promise<ClientOptions['user']> {
   const { user = '', password = '' } = flags
   const source = secretSourceOf(flags)
   if (source !== undefined) return { name: splitLogin(user)[0], password: source }
   if (user === '') return undefined
   if (password !== '') return { name: user, password }
   const [name, given] = splitLogin(user)
-  const secret = given ?? (await input.password(prompt))
+  const secret = given ?? (await ask())
   if (secret === undefined) {
     throw new UsageError('the password is missing: use --user name:password, or --password')
   }

@@ -13,7 +13,7 @@ import {
 } from './tables/global-flags.ts'
 
 /** Every command's help shows these. `quorate options` shows the other connection flags. */
-const PROMINENT = ['--endpoints', '--user']
+const PROMINENT = ['--endpoints', '--context', '--user']
 const MORE_FLAGS = '\nRun "quorate options" for TLS, timeouts and the other shared flags.'
 
 export function clientCommand(name: string, description: string): Command {
@@ -35,7 +35,7 @@ export function commandOf(name: string, spec: CommandSpec): Command {
     command.addOption(writeOut.hideHelp(formats === undefined))
     command.addOption(globalFlagOf(HEX_FLAG).hideHelp())
   }
-  addConnectionFlags(command, isOffline)
+  if (spec.hasOwnConnection !== true) addConnectionFlags(command, isOffline)
   return command
 }
 

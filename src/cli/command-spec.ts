@@ -18,6 +18,7 @@ export type ValueKind =
   | 'user'
   | 'role'
   | 'endpoint'
+  | 'context'
   | 'file'
   | 'folder'
   | 'program'
@@ -70,6 +71,8 @@ export interface CommandSpec extends Described {
   readonly ignoresExtraArgs?: boolean
   /** The command calls no server: it accepts the connection flags and ignores them. */
   readonly isOffline?: boolean
+  /** The command declares some of the connection flags itself, and accepts no others. */
+  readonly hasOwnConnection?: boolean
   /** The exit code of a failure, for a command that uses code 1 to report a result. */
   readonly failureCode?: number
   /** Follows an error in the arguments or flags. */

@@ -9,6 +9,7 @@
 
 import { Option, type Command } from 'commander'
 import { parseBoolean, splitListProblem, visible } from '../config/texts.ts'
+import { CONTEXT_VARIABLE } from './tables/global-flags.ts'
 
 export class CommandFlag extends Option {
   /** `--no-password` is a switch of its own, not the negation of `--password`. */
@@ -25,6 +26,8 @@ interface Written {
 }
 
 const HELP = /^(?:--help|-h)=(.*)$/s
+/** The flags that choose or verify servers. With them, a context's login could go elsewhere. */
+const SERVER_CHOICE = /^--(?:endpoints|cacert|discovery-.*|insecure-.*)$/
 
 /**
  * Replaces `command.parse`, and fails as it does. Returns the words after `--`, if there is one.
@@ -53,7 +56,8 @@ export function parseFlags(
       plain.push(...plainForm(command, flag, rest))
     }
   }
-  const fromVariables = readVariables(command, given, rejectsConflicts)
+  const fromVariables =
+    readContext(command, given) ?? readVariables(command, given, rejectsConflicts)
   const tail = word === undefined ? [] : [word, ...rest]
   command.parse([...fromVariables, ...plain, ...tail], { from: 'user' })
   return word === undefined ? undefined : rest
@@ -91,6 +95,19 @@ function plainForm(command: Command, { option, value }: Written, rest: string[])
   if (text === '' && option.argChoices !== undefined) return []
   const choice = option.argChoices?.find((one) => one.toLowerCase() === text.toLowerCase())
   return [`${flag}=${choice ?? text}`]
+}
+
+/** Replaces `readVariables` if a flag or a variable names a context. Else returns undefined. */
+function readContext(command: Command, given: Set<Option>): string[] | undefined {
+  const option = command.options.find(({ long }) => long === '--context')
+  const name = process.env[CONTEXT_VARIABLE] ?? ''
+  if (option === undefined || (!given.has(option) && name === '')) return undefined
+  const rival = [...given].find(({ long = '' }) => SERVER_CHOICE.test(long))
+  if (rival !== undefined) {
+    const source = given.has(option) ? '--context' : CONTEXT_VARIABLE
+    command.error(`error: ${rival.long} cannot be used with ${source}; remove one of them`)
+  }
+  return given.has(option) ? [] : [`--context=${name}`]
 }
 
 /** Returns the flags that variables set, as words for commander. An empty variable sets nothing. */

@@ -4,7 +4,6 @@
 
 import { createInterface } from 'node:readline'
 import { UsageError } from '../base/usage-error.ts'
-import { print } from './output.ts'
 import { textOfBytes } from './raw-text.ts'
 
 const NEWLINE = 0x0a
@@ -24,13 +23,16 @@ export class Input {
     return this.#readThrough(undefined)
   }
 
-  /** Prompts on standard output, as etcdctl does. Returns undefined at the end of input. */
-  async password(prompt: string): Promise<string | undefined> {
+  /** Returns undefined at the end of input. etcdctl prompts on standard output. */
+  async password(
+    prompt: string,
+    output: NodeJS.WriteStream = process.stdout,
+  ): Promise<string | undefined> {
     const typed = process.stdin.isTTY ? readHidden() : this.#passwordLine()
     // Echo is off by now, so nothing that is typed after the prompt can show.
-    process.stdout.write(prompt)
+    output.write(prompt)
     const password = await typed
-    print([''])
+    output.write('\n')
     return password
   }
 

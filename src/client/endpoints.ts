@@ -1,6 +1,8 @@
 /** Calls each server separately, as `quorate status` and `quorate health` do. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { connectionReason, DialError } from './dial-errors.ts'
+import { placeOf, type EndpointAddress } from './endpoint-address.ts'
 import { EtcdClient, type ClientOptions } from './etcd-client.ts'
 
 /** One server's response, or the reason why there is none. */
@@ -57,10 +59,29 @@ export async function withClient<Result>(
 }
 
 /** Like `withClient`, for a client that calls only `endpoint`. */
-export function withEndpoint<Result>(
+export async function withEndpoint<Result>(
   options: ClientOptions,
   endpoint: string,
   use: (client: EtcdClient) => Promise<Result>,
 ): Promise<Result> {
+  if (!mayLogInAt(options, endpoint)) {
+    throw new Error(
+      `the context ${options.context} sends its login only to its endpoints, or over TLS`,
+    )
+  }
   return withClient({ ...options, endpoints: [endpoint] }, use)
+}
+
+/**
+ * A member's advertised address, such as localhost:2379, may lead to another cluster from here. So
+ * unless the context lists it, the server must prove with a certificate that it is the member.
+ */
+function mayLogInAt(
+  { context, user, token, tls, endpoints }: ClientOptions,
+  other: string,
+): boolean {
+  if (context === undefined || (user ?? token) === undefined) return true
+  const place = (endpoint: string): EndpointAddress => placeOf(endpoint, tls !== undefined)
+  const isListed = endpoints.some((one) => isDeepStrictEqual(place(one), place(other)))
+  return isListed || place(other).url.startsWith('https:')
 }

@@ -35,6 +35,8 @@ import { stubOf, type Channel, type ServiceMethods, type Stub } from './stubs.ts
 
 export interface ClientOptions extends DialOptions {
   readonly user: UserPassword | undefined
+  /** The name of the saved context that these options come from. */
+  readonly context?: string | undefined
   /** Limits a unary call and its retries, from when it is first sent. */
   readonly callTimeoutMs: number
   /** Defaults to a ping every 10 seconds. */

@@ -110,7 +110,9 @@ describe('del with two keys', () => {
       await terminal.waitForOutput(/To skip this question/)
       terminal.write(`${answer}\n`)
       expect([(await terminal.waitForExit()).code, await count()]).toEqual([code, left])
-      expect(String(terminal.stdout)).toContain('Delete all keys from "r/a" up to "r/c"? [y/N]')
+      expect(String(terminal.stdout)).toContain(
+        `Cluster: 127.0.0.1:${port}\r\nDelete all keys from "r/a" up to "r/c"? [y/N]`,
+      )
     },
   )
 })

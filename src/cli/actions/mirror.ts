@@ -110,7 +110,8 @@ async function destinationOf({
   }
   const { endpoints, tls, user } = await clientOptions(own, input, 'Destination Password: ')
   // The source's token must not reach another cluster.
-  return { ...options, endpoints, tls, user, token: undefined }
+  const { token: _token, context: _context, flagNames: _flagNames, ...shared } = options
+  return { ...shared, endpoints, tls, user }
 }
 
 /** Groups events into one transaction for each revision, split after `maxOps` operations. */

@@ -37,7 +37,8 @@ export async function dropTimeline(
     warn(`this removes history ${number}${others}; stop any backup that still writes to it first`)
     for (const timeline of saved) warn(descriptionOf(timeline))
     const count = saved.length === 1 ? '1 history' : `${saved.length} histories`
-    if (invocation.flags.yes !== true) await confirm(invocation, `Remove ${count} for good?`)
+    if (invocation.flags.yes !== true)
+      await confirm(invocation, `Remove ${count} for good?`, `Backup: ${store.location}`)
   }
   await explained(() => dropTimelines(store, catalog, plan, (one) => print([resultOf(one)])))
 }

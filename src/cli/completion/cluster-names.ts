@@ -49,6 +49,7 @@ export async function clusterNames(
   typed: string,
   words: readonly string[],
 ): Promise<readonly Candidate[]> {
+  if (kind === 'context') return savedContexts()
   const fetch = FETCHES[kind]
   if (fetch === undefined) return []
   try {
@@ -66,6 +67,11 @@ export async function clusterNames(
   } catch {
     return []
   }
+}
+
+async function savedContexts(): Promise<readonly Candidate[]> {
+  const { contextNames } = await import('../contexts/context-store.ts')
+  return (await contextNames().catch(() => [])).map((text) => ({ text }))
 }
 
 /** Lists the keys that start with `prefix`, each cut after its next slash. */

@@ -8,6 +8,7 @@ import { keysInUse } from '../../client/diagnosis/key-rules.ts'
 import { productionSteps, type ProductionStep } from '../../client/diagnosis/production-steps.ts'
 import { listed } from '../../client/diagnosis/verdict.ts'
 import { visible } from '../../config/texts.ts'
+import { withContext } from '../client-command.ts'
 import type { Invocation } from '../command-spec.ts'
 import { jsonLine, print, warn } from '../output.ts'
 import { gatherFacts } from './gather.ts'
@@ -15,7 +16,7 @@ import { gatherFacts } from './gather.ts'
 /** 2 means wrong usage, as in every command. */
 const EXIT_CODES = { healthy: 0, unknown: 1, warning: 3, critical: 4 } as const
 
-export async function doctor({ options, flags }: Invocation): Promise<number> {
+export async function doctor({ options, flags, command }: Invocation): Promise<number> {
   const facts = await gatherFacts(options)
   const diagnosis = diagnose(facts)
   const production = productionSteps(facts)
@@ -25,7 +26,7 @@ export async function doctor({ options, flags }: Invocation): Promise<number> {
     const details = { ...(backupKeys.length > 0 && { backupKeys }), undoSeconds }
     print([jsonLine({ ...diagnosis, ...details, production })])
   } else {
-    print(linesOf(diagnosis).map(visible))
+    print(linesOf(diagnosis).map((line) => visible(withContext(line, command))))
     // Scripts compare the standard output, so the rest goes to standard error.
     if (diagnosis.health !== 'healthy') warn('For the steps of a repair, see docs/outages.md.')
     if (undoSeconds) warn(`Undo reaches back ${roughDurationText(undoSeconds * 1000)}.`)

@@ -36,6 +36,7 @@ const UNMARKED_WARNING = 'Warning: programs that follow these keys may see a par
 
 /** The flags that an undo repeats. --token-command is left out, because it may hold a secret. */
 const KEPT_FLAGS = {
+  context: '--context',
   cacert: '--cacert',
   cert: '--cert',
   key: '--key',

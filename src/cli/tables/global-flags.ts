@@ -1,4 +1,4 @@
-/** The flags that all commands share. Each has an `ETCDCTL_*` variable. */
+/** The flags that all commands share. Each has a variable. */
 
 import { FORMATS, type FlagSpec, type Format } from '../command-spec.ts'
 import {
@@ -12,6 +12,9 @@ import {
 
 const FILE = { kind: 'file', parse: parseNonEmpty } as const
 
+/** It is not an `ETCDCTL_*` variable, so that nobody expects etcdctl to obey it. */
+export const CONTEXT_VARIABLE = 'QUORATE_CONTEXT'
+
 export const CONNECTION_FLAGS: readonly FlagSpec[] = [
   {
     syntax: '--endpoints <addresses>',
@@ -20,6 +23,12 @@ export const CONNECTION_FLAGS: readonly FlagSpec[] = [
     parse: parseEndpoints,
     default: DEFAULT_ENDPOINTS,
     shownDefault: DEFAULT_ENDPOINTS.join(),
+  },
+  {
+    syntax: '--context <name>',
+    help: 'use a saved cluster, and ignore the ETCDCTL_* variables',
+    kind: 'context',
+    parse: parseNonEmpty,
   },
   { syntax: '-d, --discovery-srv <domain>', help: "find the servers in the domain's SRV records" },
   { syntax: '--discovery-srv-name <name>', help: 'suffix of the SRV service name' },
@@ -108,5 +117,6 @@ export function withVariableInHelp(flag: FlagSpec): FlagSpec {
 /** `--dial-timeout` has `ETCDCTL_DIAL_TIMEOUT`. */
 export function variableOf({ syntax }: FlagSpec): string {
   const [, name = ''] = /--([a-z-]+)/.exec(syntax) ?? []
+  if (name === 'context') return CONTEXT_VARIABLE
   return `ETCDCTL_${name.toUpperCase().replaceAll('-', '_')}`
 }

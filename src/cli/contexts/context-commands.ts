@@ -1,0 +1,66 @@
+/** The `context` commands. */
+
+import { access } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { reasonOf } from '../../base/reason.ts'
+import { UsageError } from '../../base/usage-error.ts'
+import { checkCredentials } from '../client-options.ts'
+import type { Invocation } from '../command-spec.ts'
+import { jsonLine, print, printText } from '../output.ts'
+import {
+  addContext,
+  contextFolder,
+  contextNames,
+  FILE_FIELDS,
+  readContext,
+  removeContext,
+  type SavedContext,
+} from './context-store.ts'
+
+export async function add({ args, flags }: Invocation<[string], SavedContext>): Promise<void> {
+  const [name] = args
+  if (flags.user?.includes(':')) {
+    throw new UsageError('a context saves no password; use --password-file, or let it ask')
+  }
+  if (flags.endpoints.includes('')) throw new UsageError('--endpoints has an empty address')
+  checkCredentials(flags)
+  const context = { ...flags }
+  for (const field of FILE_FIELDS) {
+    if (flags[field] !== undefined) context[field] = await existingPath(flags[field])
+  }
+  await addContext(name, context)
+  printText([`Context ${name} saved in ${contextFolder(name)}`])
+}
+
+export async function list({ flags }: Invocation): Promise<void> {
+  const contexts = await Promise.all(
+    (await contextNames()).map(async (name) => {
+      const context = await readContext(name)
+      return { name, endpoints: context.endpoints, login: loginText(context) }
+    }),
+  )
+  if (flags.writeOut === 'json') return print([jsonLine({ contexts })])
+  const width = Math.max(...contexts.map(({ name }) => name.length))
+  printText(
+    contexts.map((one) => `${one.name.padEnd(width)}  ${one.endpoints.join()}  ${one.login}`),
+  )
+}
+
+export async function remove({ args: [name] }: Invocation<[string]>): Promise<void> {
+  await removeContext(name)
+  printText([`Context ${name} removed`])
+}
+
+async function existingPath(path: string): Promise<string> {
+  await access(path).catch((error: unknown) => {
+    throw new UsageError(`cannot find ${path}: ${reasonOf(error)}`)
+  })
+  return resolve(path)
+}
+
+function loginText({ user, tokenFile, tokenCommand, cert }: SavedContext): string {
+  if (tokenFile) return 'token file'
+  if (tokenCommand) return 'token command'
+  if (user) return `user ${user}`
+  return cert ? 'certificate' : 'no login'
+}
