@@ -62,8 +62,7 @@ export async function clientOptions(
   const { context } = flags
   if (context === undefined) return optionsOf(flags, () => input.password(prompt))
   const saved = await flagsOfContext(context, flags)
-  // Standard output may be redirected.
-  const ask = () => input.password(`Password of ${saved.user} at ${context}: `, process.stderr)
+  const ask = () => input.password(`Password of ${saved.user} at ${context}: `)
   const flagNames = { endpoints: '"quorate context add"', prefix: '--' }
   return { ...(await optionsOf(saved, ask)), context, flagNames }
 }

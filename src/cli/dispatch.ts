@@ -65,7 +65,9 @@ function runAction(name: string, spec: CommandSpec, words: readonly string[]): P
     const { args = [] } = spec
     const extra = args.at(-1)?.syntax.includes('...') ? [] : command.args.slice(args.length)
     if (extra.length > 0) warn(`quorate: ignoring extra arguments: ${visible(extra.join(' '))}`)
-    const input = new Input()
+    // etcdctl prompts on standard output, so the prompt becomes part of a redirected result.
+    const isLikeEtcdctl = !spec.isExtension && command.getOptionValue('context') === undefined
+    const input = new Input(isLikeEtcdctl ? process.stdout : process.stderr)
     const options = spec.isOffline ? OFFLINE : await clientOptions(command.opts(), input)
     const client = new EtcdClient(options)
     const parsed = { args: command.processedArgs as never, flags: command.opts<never>() }

@@ -11,8 +11,13 @@ const NEWLINE = 0x0a
 const MAX_BYTES = 256 * 1024 * 1024
 
 export class Input {
+  readonly #promptOutput: NodeJS.WriteStream
   #chunks: AsyncIterator<Buffer, undefined> | undefined
   #unread: Buffer | undefined
+
+  constructor(promptOutput: NodeJS.WriteStream = process.stdout) {
+    this.#promptOutput = promptOutput
+  }
 
   /** Returns the next line with its line break, if it has one. Returns '' at the end of input. */
   async line(): Promise<string> {
@@ -23,16 +28,13 @@ export class Input {
     return this.#readThrough(undefined)
   }
 
-  /** Returns undefined at the end of input. etcdctl prompts on standard output. */
-  async password(
-    prompt: string,
-    output: NodeJS.WriteStream = process.stdout,
-  ): Promise<string | undefined> {
+  /** Returns undefined at the end of input. */
+  async password(prompt: string): Promise<string | undefined> {
     const typed = process.stdin.isTTY ? readHidden() : this.#passwordLine()
     // Echo is off by now, so nothing that is typed after the prompt can show.
-    output.write(prompt)
+    this.#promptOutput.write(prompt)
     const password = await typed
-    output.write('\n')
+    this.#promptOutput.write('\n')
     return password
   }
 
