@@ -33,7 +33,8 @@ async function readableRanges({ auth }: EtcdClient, name: string): Promise<strin
   return [...new Set(readable.map(rangeText))]
 }
 
-function rangeText({ key, rangeEnd }: Permission): string {
+export function rangeText({ key, rangeEnd }: Permission): string {
+  if (key === ZERO_KEY && rangeEnd === ZERO_KEY) return 'all keys'
   if (rangeEnd === '') return `the key ${keyText(key)}`
   if (rangeEnd === endOfPrefix(key)) return `the prefix ${keyText(key)}`
   return `the keys from ${keyText(key)} ${rangeEnd === ZERO_KEY ? 'on' : `up to ${keyText(rangeEnd)}`}`

@@ -5,7 +5,14 @@ import { BASIC, KEY, RANGE_END, RANGE_FLAGS, WITH_FIELDS } from './shared.ts'
 
 const users = () => import('../actions/users.ts')
 const roles = () => import('../actions/roles.ts')
+const rights = () => import('../rights/rights-commands.ts')
 
+const OWN = { formats: [], isExtension: true } as const
+const FILE: ValueSpec = {
+  syntax: '<file>',
+  help: 'roles and users in YAML, or - for standard input',
+  kind: 'file',
+}
 const USER: ValueSpec = { syntax: '<user>', help: 'name of the user', kind: 'user' }
 const ROLE: ValueSpec = { syntax: '<role>', help: 'name of the role', kind: 'role' }
 const PERMISSION: ValueSpec = {
@@ -21,7 +28,7 @@ const INTERACTIVE: FlagSpec = {
 
 export const AUTH_COMMANDS: CommandTable = {
   auth: {
-    summary: 'Turn authentication on or off',
+    summary: 'Turn authentication on or off, and keep rights in a file',
     subcommands: {
       enable: {
         summary: 'Require clients to log in',
@@ -36,6 +43,45 @@ export const AUTH_COMMANDS: CommandTable = {
         summary: 'Print whether authentication is on',
         formats: BASIC,
         load: async () => (await users()).authStatus,
+      },
+      export: {
+        summary: 'Print all roles and users as YAML, without passwords',
+        ...OWN,
+        load: async () => (await rights()).exportRights,
+      },
+      diff: {
+        summary: 'Compare roles and users with a file',
+        details:
+          'Shows what "auth apply --prune" would do. Exits with 0 if they are equal, 1 if not, and 2 on an error.',
+        args: [FILE],
+        ...OWN,
+        failureCode: 2,
+        load: async () => (await rights()).diffRights,
+      },
+      apply: {
+        summary: 'Give the cluster the roles and users of a file',
+        details:
+          'Shows the difference, asks, and makes the changes. It never changes a password. After an interruption, run it again.',
+        args: [FILE],
+        flags: [
+          {
+            syntax: '--prune',
+            help: 'also remove the users, roles and permissions that the file lacks',
+          },
+          {
+            syntax: '--force',
+            help: 'accept an empty file, and let --prune remove most users or roles',
+          },
+          {
+            syntax: '--passwords <folder>',
+            help: "passwords of new users, each in a file with the user's name",
+            kind: 'folder',
+          },
+          { syntax: '--dry-run', help: 'only show the difference' },
+          { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
+        ],
+        ...OWN,
+        load: async () => (await rights()).applyRights,
       },
     },
   },

@@ -1,0 +1,44 @@
+/** The roles and users of a cluster or of a file. */
+
+import type { EtcdClient } from '../../client/etcd-client.ts'
+import { Permission_Type, type Permission } from '../../codec/generated/authpb.ts'
+
+export interface UserRights {
+  readonly roles: readonly string[]
+  /** Counts only when the user is created. A cluster neither reports nor changes it. */
+  readonly noPassword?: boolean
+}
+
+export interface Rights {
+  readonly roles: ReadonlyMap<string, readonly Permission[]>
+  readonly users: ReadonlyMap<string, UserRights>
+}
+
+/** The names of the access types, by their number in the protocol. */
+export const ACCESS_NAMES = ['read', 'write', 'readwrite'] as const
+
+export async function readRights({ auth }: EtcdClient): Promise<Rights> {
+  const roles = (await auth.roleList({})).roles.map(
+    async (role) => [role, (await auth.roleGet({ role })).perm] as const,
+  )
+  const rolesByName = new Map(await Promise.all(roles))
+  const users = (await auth.userList({})).users.map(
+    async (name) => [name, { roles: (await auth.userGet({ name })).roles }] as const,
+  )
+  return { roles: rolesByName, users: new Map(await Promise.all(users)) }
+}
+
+/** Returns one permission for each range, by `rangeId`. etcd may hold several, which add up. */
+export function byRange(permissions: readonly Permission[]): Map<string, Permission> {
+  const merged = new Map<string, Permission>()
+  for (const one of permissions) {
+    const { permType } = merged.get(rangeId(one)) ?? one
+    const isMixed = permType !== one.permType
+    merged.set(rangeId(one), isMixed ? { ...one, permType: Permission_Type.READWRITE } : one)
+  }
+  return merged
+}
+
+function rangeId({ key, rangeEnd }: Permission): string {
+  return JSON.stringify([key, rangeEnd])
+}
