@@ -64,8 +64,8 @@ tls:
   # Lets cert-manager fill both secrets, as in { name: our-ca, kind: ClusterIssuer }.
   issuerRef: {}
 
-# A job creates these users and roles after each installation and upgrade, and enables
-# authentication. It never deletes anything and never changes a password.
+# A job passes these users and roles to "quorate auth apply" after each installation and upgrade, and
+# enables authentication. It never deletes anything and never changes a password.
 auth:
   enabled: false
   # A secret of yours with a password for root and for each user, under the user's name.

@@ -87,7 +87,7 @@ describeInKubernetes('a release with TLS and users', [], (namespaceFor) => {
     const logs = podsOf(shop, 'users')
       .slice(earlier)
       .map(({ log }) => log)
-    expect(logs).toEqual([expect.not.stringContaining('created')])
+    expect(logs).toEqual([expect.stringContaining('Nothing to change.')])
   })
 
   it('feeds a standby in another namespace', async (test) => {

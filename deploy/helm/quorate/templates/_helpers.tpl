@@ -22,11 +22,6 @@
 {{ required "auth.enabled needs auth.passwordSecret" .Values.auth.passwordSecret }}
 {{- end }}
 
-{{/* Quotes a value as one word for the shell. */}}
-{{- define "quorate.word" -}}
-'{{ replace "'" "'\\''" . }}'
-{{- end }}
-
 {{/* Prints a value as text. Helm would print a large number with an exponent, and JSON does not. */}}
 {{- define "quorate.text" -}}
 {{ kindIs "string" . | ternary . (toJson .) }}

@@ -1,34 +1,8 @@
-{{- define "quorate.usersScript" -}}
-until quorate health; do sleep 2; done
-export ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s
-has() { command quorate "$1" get -- "$2" >/dev/null 2>&1; }
-# The first member may add root at the same time, and turn logins on in the middle of a command.
-quorate() { command quorate "$@" || command quorate "$@"; }
-{{ include "quorate.addUser" . }}
-
-has user root || add root "$ETCDCTL_PASSWORD" || has user root
-has role root || quorate role add root || has role root
-quorate user grant-role root root
-{{- range $role, $permissions := .Values.auth.roles }}
-{{- $word := include "quorate.word" $role }}
-has role {{ $word }} || quorate role add -- {{ $word }}
-{{- range $permissions }}
-quorate role grant-permission {{ if hasKey . "prefix" }}--prefix {{ end }}-- {{ $word }} {{ .access }} {{ include "quorate.word" (.key | default .prefix | default "") }}
-{{- end }}
-{{- end }}
-{{- range $index, $user := keys .Values.auth.users | sortAlpha }}
-{{- $word := include "quorate.word" $user }}
-{{- $settings := get $.Values.auth.users $user }}
-{{- if $settings.noPassword }}
-has user {{ $word }} || quorate user add --no-password -- {{ $word }}
-{{- else }}
-has user {{ $word }} || add {{ $word }} "$PASSWORD_{{ $index }}" || add {{ $word }} "$PASSWORD_{{ $index }}"
-{{- end }}
-{{- range $settings.roles }}
-quorate user grant-role -- {{ $word }} {{ include "quorate.word" . }}
-{{- end }}
-{{- end }}
-quorate auth enable
+{{/* The file for "auth apply": the listed roles and users, and root. */}}
+{{- define "quorate.rights" -}}
+{{- $users := deepCopy (.Values.auth.users | default dict) }}
+{{- $_ := set $users "root" (dict "roles" (append (dig "root" "roles" list $users) "root")) }}
+{{- toJson (dict "roles" (merge dict (.Values.auth.roles | default dict) (dict "root" list)) "users" $users) }}
 {{- end }}
 
 {{- define "quorate.usersPod" -}}
@@ -42,27 +16,32 @@ spec:
     - name: users
       {{- include "quorate.container" . | nindent 6 }}
       command: [/bin/sh, -ec]
-      # Kubernetes turns $$ into $.
+      # The first member may add root and its role, and turn logins on, in the middle of a command.
       args:
         - |
-          {{- include "quorate.usersScript" . | replace "$" "$$" | nindent 10 }}
+          until quorate health; do sleep 2; done
+          export ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s
+          apply() { printenv RIGHTS | quorate auth apply - --passwords /passwords --yes; }
+          apply || apply || apply || apply
+          quorate auth enable || quorate auth enable
       env:
         {{- include "quorate.clientEnv" . | nindent 8 }}
-        {{- range $index, $user := keys .Values.auth.users | sortAlpha }}
-        {{- if not (get $.Values.auth.users $user).noPassword }}
-        - name: PASSWORD_{{ $index }}
-          valueFrom:
-            secretKeyRef: { name: {{ include "quorate.passwordSecret" $ | quote }}, key: {{ quote $user }} }
-        {{- end }}
-        {{- end }}
+        # Kubernetes turns $$ into $.
+        - name: RIGHTS
+          value: {{ include "quorate.rights" . | replace "$" "$$" | quote }}
       resources: {{ include "quorate.jobResources" . }}
-  {{- if .Values.tls.enabled }}
       volumeMounts:
+        - { name: passwords, mountPath: /passwords, readOnly: true }
+        {{- if .Values.tls.enabled }}
         - { name: tls, mountPath: /tls, readOnly: true }
+        {{- end }}
   volumes:
+    - name: passwords
+      secret: { secretName: {{ include "quorate.passwordSecret" . | quote }} }
+    {{- if .Values.tls.enabled }}
     - name: tls
       secret: { secretName: {{ include "quorate.clientSecret" . | quote }} }
-  {{- end }}
+    {{- end }}
 {{- end }}
 
 {{- if include "quorate.managesUsers" . }}
