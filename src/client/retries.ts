@@ -5,7 +5,7 @@
 
 import { OutageCauses } from './outage-causes.ts'
 import { ONE_SERVER, RetryPauses, type PauseTiming, type Servers } from './retry-pauses.ts'
-import { isStaleLogin, isTemporary } from './retry-policy.ts'
+import { isTemporary } from './retry-policy.ts'
 import { sleep } from './signals.ts'
 
 export interface RetryOptions {
@@ -38,11 +38,8 @@ export class Retries {
     const { failures } = this.#pauses
     const pauseMs = this.#pauses.nextMs()
     if (!mayRetry(error, failures, pauseMs) || signal?.aborted) throw error
-    const isFirst = this.#pauses.failures === 1
-    if (isFirst) this.#causes.reset()
-    // A login that expires is no outage, unless the next attempt fails too.
-    const isExpiry = isFirst && isStaleLogin(error)
-    if (onBreak && !isExpiry && this.#causes.isNew(error)) onBreak(error)
+    if (this.#pauses.failures === 1) this.#causes.reset()
+    if (onBreak && this.#causes.isNew(error)) onBreak(error)
     await sleep(pauseMs, signal)
     if (signal?.aborted) throw error
   }
