@@ -4,6 +4,7 @@
  */
 
 import { reasonOf } from '../base/reason.ts'
+import { isStaleLogin } from './retry-policy.ts'
 
 /** A restart or an election passes through several causes, but is over by then. */
 const BRIEF_MS = 3000
@@ -12,14 +13,18 @@ const CAUSES_MAX = 100
 export class OutageCauses {
   readonly #reported = new Set<string>()
   #startMs = 0
+  #failures = 0
 
   /** Makes the next failure start a new outage. */
   reset(): void {
     this.#reported.clear()
+    this.#failures = 0
   }
 
   /** Returns true at most once for each cause. */
   isNew(error: unknown): boolean {
+    // A login that expires is no outage, unless the next attempt fails too.
+    if (this.#failures++ === 0 && isStaleLogin(error)) return false
     // Ports and durations differ between attempts.
     const cause = reasonOf(error).replaceAll(/\d+/g, '')
     const { size } = this.#reported

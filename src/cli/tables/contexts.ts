@@ -1,7 +1,7 @@
 /** The commands that name clusters. */
 
 import type { CommandEntry, FlagSpec, ValueSpec } from '../command-spec.ts'
-import { parseEndpoints } from '../value-parsers.ts'
+import { parseEndpoints, parseNonEmpty } from '../value-parsers.ts'
 import { CONNECTION_FLAGS } from './global-flags.ts'
 
 const actions = () => import('../contexts/context-commands.ts')
@@ -30,7 +30,11 @@ export const CONTEXT: CommandEntry = {
           isRequired: true,
         },
         ...['cacert', 'cert', 'key'].flatMap(sharedFlag),
-        { syntax: '--user <name>', help: 'log in; each command prompts for a missing password' },
+        {
+          syntax: '--user <name>',
+          help: 'log in; each command prompts for a missing password',
+          parse: parseNonEmpty,
+        },
         ...['password-file', 'token-file', 'token-command'].flatMap(sharedFlag),
       ],
       ...OWN,
