@@ -69,7 +69,7 @@ test.each([
   [[...fromFile, '--token-command=true'], 2, '--token-file cannot be used with --token-command'],
   [[`--token-file=${file}`, '--user=job:secret-1'], 2, 'cannot be used with a password'],
   [[`--password-file=${file}`], 2, '--password-file needs --user'],
-])('%s fails without showing a secret', async (flags, code, text) => {
+])('a bad login fails without showing a secret (%#)', async (flags, code, text) => {
   const ended = await quorate(['get', 'k', ...flags])
   expect(ended).toMatchObject({ code, out: '', err: expect.stringContaining(text) })
   expect(ended.err).not.toContain('secret-')

@@ -45,7 +45,7 @@ async function runOn(store: AuthStore, steps: readonly RightsStep[]): Promise<vo
     roleAdd: ({ name }) => store.addRole(name),
     roleDelete: ({ role }) => store.deleteRole(role),
     roleGrantPermission: ({ name, perm: { permType, ...range } }) =>
-      store.grantPermission(name, { type: TYPES[permType], ...range }),
+      store.grantPermission(name, { type: TYPES[permType]!, ...range }),
     roleRevokePermission: ({ role, ...range }) => store.revokePermission(role, range),
   }
   for (const { line, run } of steps) expect(await run(auth as never), line).toBeUndefined()
@@ -65,9 +65,9 @@ function accessesOf({ roles, users }: Rights): string[] {
     user.roles
       .flatMap((role) => roles.get(role) ?? [])
       .flatMap(({ permType, key, rangeEnd }) =>
-        ACCESS_NAMES[permType]
-          .match(/read|write/g)!
-          .map((verb) => `${name} ${verb} ${key} ${rangeEnd}`),
+        ACCESS_NAMES[permType]!.match(/read|write/g)!.map(
+          (verb) => `${name} ${verb} ${key} ${rangeEnd}`,
+        ),
       ),
   )
   return [...new Set(accesses)].toSorted()

@@ -27,9 +27,12 @@ function sendAndExpire(stream: ServerHttp2Stream, revision: number): void {
   stream.end(frameOf(pb.encodeWatchResponse({ header: { revision }, events: [{ kv }] })))
 }
 
-test.each([{ file }, { command: `cat ${file}` }])(
-  'a watch logs in again from %o, and resumes without reporting a problem',
-  async (identityToken) => {
+test.each([
+  ['file', { file }],
+  ['command', { command: `cat ${file}` }],
+])(
+  'a watch logs in again from a %s, and resumes without reporting a problem',
+  async (_, identityToken) => {
     const logins: string[] = []
     const problems: string[] = []
     writeFileSync(file, 'token-0\n')
@@ -59,6 +62,6 @@ test.each([
   [{ identityToken: {} }, 'needs either a file or a command'],
   [{ identityToken: { file, command: 'true' } }, 'needs either a file or a command'],
   [{ identityToken: { file }, user: { name: 'a', password: 'b' } }, 'either user or identityToken'],
-])('connect refuses %j', async (options, text) => {
+])('connect refuses unclear options (%#)', async (options, text) => {
   await expect(connect({ ...options, endpoints: 'unix:/none' })).rejects.toThrow(text)
 })
