@@ -27,6 +27,7 @@ const MODULES = new Map([
   ['usage.proto', 'usagepb'],
   ['health.proto', 'health'],
   ['clients.proto', 'clientspb'],
+  ['login.proto', 'loginpb'],
   ['standby.proto', 'standbypb'],
   ['quorate.proto', 'quoratepb'],
   ['etcd.proto', 'etcdpb'],

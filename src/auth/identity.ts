@@ -5,6 +5,8 @@ export interface AuthenticatedUser {
   /** Empty if the caller sent no credentials. */
   readonly user: string
   readonly authRevision: number
+  /** Set for a company login: the wall time at which its open calls end. */
+  readonly expiresMs?: number
 }
 
 export type Identity =

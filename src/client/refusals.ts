@@ -41,6 +41,7 @@ const REFUSAL_PATTERNS = {
   'message-too-large': /larger than max|the request has \d+ bytes/,
   'bad-value': /" breaks the schema "|^the schema ".*" is invalid: /,
   'folder-quota': /etcdserver: the folder ".*" would exceed its quota of /s,
+  'company-login-refused': /etcdserver: company login refused: /,
   'no-password-user': /no password user/,
   /** The call was not sent, or its stream was refused: HTTP/2 promises that this had no effect. */
   'not-taken':

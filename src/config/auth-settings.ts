@@ -3,6 +3,7 @@
 import type { ReadFile } from '../tls/tls-files.ts'
 import { parseTokenSettings, type TokenSettings } from './auth-token.ts'
 import type { Settings } from './flags.ts'
+import type { IssuerSettings } from './oidc-issuers.ts'
 
 export interface AuthSettings {
   readonly tokens: TokenSettings
@@ -11,6 +12,7 @@ export interface AuthSettings {
   readonly bcryptCost: number
   /** Whether the common name in a client's certificate identifies a user. */
   readonly usesCertificateNames: boolean
+  readonly issuers: readonly IssuerSettings[]
   /** In the same form as the log outputs. Empty if there is no audit log. */
   readonly auditOutputs: readonly string[]
 }
@@ -28,10 +30,15 @@ export const DEFAULT_AUTH_SETTINGS: AuthSettings = {
   simpleTokenTtlMs: DEFAULT_TOKEN_TTL_S * 1000,
   bcryptCost: BCRYPT_COST.default,
   usesCertificateNames: false,
+  issuers: [],
   auditOutputs: [],
 }
 
-export function authSettingsOf(settings: Settings, readFile: ReadFile): ReadAuthSettings {
+export function authSettingsOf(
+  settings: Settings,
+  issuers: readonly IssuerSettings[],
+  readFile: ReadFile,
+): ReadAuthSettings {
   const parsed = parseTokenSettings(settings['auth-token'], readFile)
   if (!parsed.ok) return parsed
   const warnings = [...parsed.warnings]
@@ -51,6 +58,7 @@ export function authSettingsOf(settings: Settings, readFile: ReadFile): ReadAuth
       simpleTokenTtlMs: (settings['auth-token-ttl'] || DEFAULT_TOKEN_TTL_S) * 1000,
       bcryptCost,
       usesCertificateNames: settings['client-cert-auth'],
+      issuers,
       auditOutputs: settings['audit-log'],
     },
     warnings,

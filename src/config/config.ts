@@ -39,6 +39,7 @@ import {
   type GivenText,
 } from './given-settings.ts'
 import { memoryBudgetOf, type MemoryBudget } from '../memory/budget.ts'
+import { parseIssuers } from './oidc-issuers.ts'
 import { peerTlsOf } from './peer-tls.ts'
 import { parseRetention } from './retention.ts'
 import { withShortAddress } from './short-address.ts'
@@ -257,7 +258,8 @@ function toConfig(
   const peerTls = peerTlsOf(settings, dataDirectory, readFile)
   if (!peerTls.ok) throw new InvalidSetting(peerTls.message)
   warnings.push(...clientTls.warnings, ...peerTls.warnings)
-  const auth = authSettingsOf(settings, readFile)
+  const issuers = parseIssuers(settings['oidc-issuers'], labelOf(given, 'oidc-issuers'), readFile)
+  const auth = authSettingsOf(settings, issuers, readFile)
   if (!auth.ok) throw new InvalidSetting(`${labelOf(given, 'auth-token')}: ${auth.reason}`)
   warnings.push(...auth.warnings)
   const namesMembers = (given.texts.get('initial-cluster')?.value ?? '') !== ''

@@ -49,6 +49,14 @@ const AUTH = {
   'role/revoke': 'RoleRevokePermission',
 }
 
+const LOGIN = {
+  issuers: 'Issuers',
+  begin: 'Begin',
+  finish: 'Finish',
+  renew: 'Renew',
+  changepw: 'ChangePassword',
+}
+
 const ELECTION = {
   campaign: 'Campaign',
   proclaim: 'Proclaim',
@@ -70,6 +78,7 @@ export const GATEWAY_PATHS: ReadonlyMap<string, string> = new Map([
   ...pathsOf('cluster/member', 'etcdserverpb.Cluster', CLUSTER),
   ...pathsOf('maintenance', 'etcdserverpb.Maintenance', MAINTENANCE),
   ...pathsOf('auth', 'etcdserverpb.Auth', AUTH),
+  ...pathsOf('login', 'loginpb.Login', LOGIN),
   ...pathsOf('lock', 'v3lockpb.Lock', { lock: 'Lock', unlock: 'Unlock' }),
   ...pathsOf('election', 'v3electionpb.Election', ELECTION),
 ])

@@ -7,6 +7,7 @@ import * as etcdpb from '../../src/codec/generated/etcdpb.ts'
 import * as etcdserverpb from '../../src/codec/generated/etcdserverpb.ts'
 import * as health from '../../src/codec/generated/health.ts'
 import * as historypb from '../../src/codec/generated/historypb.ts'
+import * as loginpb from '../../src/codec/generated/loginpb.ts'
 import * as mvccpb from '../../src/codec/generated/mvccpb.ts'
 import * as quoratepb from '../../src/codec/generated/quoratepb.ts'
 import * as settingspb from '../../src/codec/generated/settingspb.ts'
@@ -29,6 +30,7 @@ const MODULES: Record<string, object> = {
   etcdpb,
   etcdserverpb,
   historypb,
+  loginpb,
   settingspb,
   usagepb,
   v3lockpb,

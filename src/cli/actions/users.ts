@@ -1,8 +1,11 @@
 /** The `auth` and `user` commands. */
 
 import { UsageError } from '../../base/usage-error.ts'
+import { hasCode } from '../../client/client-call.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
+import { LoginService } from '../../codec/generated/loginpb.ts'
+import { STATUS } from '../../rpc/status.ts'
 import { splitLogin } from '../client-options.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print } from '../output.ts'
@@ -54,8 +57,20 @@ export async function changePassword(
   invocation: Invocation<[user: string], PasswordFlags>,
 ): Promise<void> {
   const password = await readNewPassword(invocation)
-  const request = { name: invocation.args[0], password }
-  await callAndPrint(invocation, auth.userChangePassword, request, 'Password updated')
+  const [name] = invocation.args
+  const { user } = invocation.options
+  try {
+    await callAndPrint(invocation, auth.userChangePassword, { name, password }, 'Password updated')
+  } catch (denial) {
+    if (user?.name !== name || !isRefusal(denial, 'permission-denied')) throw denial
+    // etcd's call is for administrators. Other users change their own password with the old one.
+    const request = { name, oldPassword: user.password, password }
+    await callAndPrint(invocation, LoginService.changePassword, request, 'Password updated').catch(
+      (error: unknown) => {
+        throw hasCode(error, STATUS.UNIMPLEMENTED) ? denial : error
+      },
+    )
+  }
 }
 
 async function readNewPassword({

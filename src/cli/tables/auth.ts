@@ -94,7 +94,7 @@ export const AUTH_COMMANDS: CommandTable = {
         flags: [
           INTERACTIVE,
           { syntax: '--new-user-password <text>', help: 'password of the new user' },
-          { syntax: '--no-password', help: 'allow logins by client certificate only' },
+          { syntax: '--no-password', help: 'allow only client certificates and company logins' },
         ],
         formats: WITH_FIELDS,
         load: async () => (await users()).add,
@@ -115,6 +115,7 @@ export const AUTH_COMMANDS: CommandTable = {
       list: { summary: 'List all users', formats: BASIC, load: async () => (await users()).list },
       passwd: {
         summary: "Change a user's password",
+        details: 'To change your own, log in with the old one. Any other needs the role root.',
         args: [USER],
         flags: [INTERACTIVE],
         formats: WITH_FIELDS,

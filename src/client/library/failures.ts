@@ -62,7 +62,13 @@ function codeOf(error: unknown): ClientErrorCode {
   if (isRefusal(error, 'compacted', 'future')) return 'ERR_HISTORY_LOST'
   if (isRefusal(error, 'lease-not-found')) return 'ERR_LEASE_LOST'
   if (
-    isRefusal(error, 'auth-failed', 'no-password-user', 'permission-denied') ||
+    isRefusal(
+      error,
+      'auth-failed',
+      'company-login-refused',
+      'no-password-user',
+      'permission-denied',
+    ) ||
     isStaleLogin(error)
   )
     return 'ERR_DENIED'

@@ -189,6 +189,14 @@ export const SECURITY_FLAGS = {
     description: 'seconds that an unused simple token stays valid',
     parse: uint32,
   },
+  'oidc-issuers': {
+    placeholder: 'issuers',
+    default: '',
+    shownDefault: 'none',
+    description:
+      'OpenID Connect issuers whose tokens log users in, such as URL,audience=quorate,prefix=sso/',
+    parse: anyText,
+  },
   'bcrypt-cost': {
     placeholder: 'cost',
     default: '10',

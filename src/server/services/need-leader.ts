@@ -9,17 +9,16 @@
 
 import type { Clock } from '../../base/ports.ts'
 import type { ResponseStream } from '../../rpc/engine.ts'
-import type { StatusError } from '../../rpc/status.ts'
-import type { Identity } from '../../auth/identity.ts'
 import type { ClientCall } from '../caller.ts'
 import { etcdError } from '../errors.ts'
+import { CuttableStream } from './cuttable-stream.ts'
 
 const LEADERLESS_ELECTIONS = 3
 
 export class NeedLeader {
   readonly #clock: Clock
   readonly #limitMs: number
-  readonly #streams = new Set<LeaderBoundStream>()
+  readonly #streams = new Set<CuttableStream>()
   #leaderlessSinceMs: number | undefined
 
   constructor(clock: Clock, electionTimeoutMs: number) {
@@ -28,8 +27,8 @@ export class NeedLeader {
   }
 
   /** Wraps both arguments for the service, which sees a cancellation if the stream is cut off. */
-  bind(responses: ResponseStream<unknown>, call: ClientCall): LeaderBoundStream {
-    const stream = new LeaderBoundStream(responses, call, () => this.#streams.delete(stream))
+  bind(responses: ResponseStream<unknown>, call: ClientCall): CuttableStream {
+    const stream = new CuttableStream(responses, call, () => this.#streams.delete(stream))
     this.#streams.add(stream)
     // This runs at once if the client has already left.
     call.onCancel(() => stream.onClientLeft())
@@ -48,96 +47,5 @@ export class NeedLeader {
     else this.#leaderlessSinceMs ??= this.#clock.nowMs()
     if (!this.isLeaderlessTooLong) return
     for (const stream of this.#streams) stream.cut(etcdError('no-leader'))
-  }
-}
-
-/** A streaming call and its response stream, wrapped so that they can be ended from outside. */
-class LeaderBoundStream implements ResponseStream<unknown>, ClientCall {
-  readonly #responses: ResponseStream<unknown>
-  readonly #call: ClientCall
-  readonly #onOver: () => void
-  #onCut: (() => void)[] = []
-  #isOver = false
-  #isCut = false
-
-  constructor(responses: ResponseStream<unknown>, call: ClientCall, onOver: () => void) {
-    this.#responses = responses
-    this.#call = call
-    this.#onOver = onOver
-  }
-
-  get identity(): Identity {
-    return this.#call.identity
-  }
-
-  get peerAddress(): string {
-    return this.#call.peerAddress
-  }
-
-  get certificateName(): string | undefined {
-    return this.#call.certificateName
-  }
-
-  get account(): ClientCall['account'] {
-    return this.#call.account
-  }
-
-  get cancelled(): boolean {
-    return this.#isCut || this.#call.cancelled
-  }
-
-  metadata(name: string): string | undefined {
-    return this.#call.metadata(name)
-  }
-
-  onCancel(listener: () => void): void {
-    if (this.#isCut) return listener()
-    let hasRun = false
-    const once = (): void => {
-      if (!hasRun) listener()
-      hasRun = true
-    }
-    this.#onCut.push(once)
-    this.#call.onCancel(once)
-  }
-
-  send(response: unknown): boolean {
-    return this.#isCut || this.#responses.send(response)
-  }
-
-  onDrain(listener: () => void): void {
-    this.#responses.onDrain(() => {
-      if (!this.#isCut) listener()
-    })
-  }
-
-  end(): void {
-    if (this.#end()) this.#responses.end()
-  }
-
-  fail(error: StatusError): void {
-    if (this.#end()) this.#responses.fail(error)
-  }
-
-  onClientLeft(): void {
-    this.#end()
-  }
-
-  /** Fails the call. Its service sees this as a cancellation by the client. */
-  cut(error: StatusError): void {
-    const listeners = this.#onCut
-    if (!this.#end()) return
-    this.#isCut = true
-    this.#responses.fail(error)
-    for (const listener of listeners) listener()
-  }
-
-  /** Returns false if it had already ended. */
-  #end(): boolean {
-    if (this.#isOver) return false
-    this.#isOver = true
-    this.#onCut = []
-    this.#onOver()
-    return true
   }
 }

@@ -153,6 +153,7 @@ function rpcsOf(root: protobuf.Root): Map<string, protobuf.Method> {
   const services = [
     'etcdserverpb',
     'clientspb',
+    'loginpb',
     'v3lockpb',
     'v3electionpb',
     'standbypb',

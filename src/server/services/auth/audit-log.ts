@@ -29,10 +29,18 @@ export class AuditLog {
     return this.#logger !== undefined
   }
 
-  onLogin(user: string, peerAddress: string, error: string | undefined): void {
+  /** `issuer` is given for a company login. */
+  onLogin(user: string, peerAddress: string, error: string | undefined, issuer?: string): void {
     const fields = { user: user.slice(0, NAME_MAX), 'remote-addr': peerAddress }
-    if (error === undefined) this.#logger?.info('login', fields)
+    if (error === undefined) this.#logger?.info('login', { ...fields, ...(issuer && { issuer }) })
     else this.#logger?.warn('login refused', { ...fields, reason: error })
+  }
+
+  /** Logs a user's attempt to change their own password. */
+  onOwnPassword(user: string, peerAddress: string, error: string | undefined): void {
+    const fields = { user: user.slice(0, NAME_MAX), 'remote-addr': peerAddress }
+    if (error === undefined) this.#logger?.info('password changed', fields)
+    else this.#logger?.warn('password change refused', { ...fields, reason: error })
   }
 
   /** Logs the result of an administrative call. */

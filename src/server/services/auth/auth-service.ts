@@ -19,16 +19,19 @@ import {
   type AuthUserGetResponseInput,
   type ResponseHeaderInput,
 } from '../../../codec/generated/etcdserverpb.ts'
+import { LoginService, type OwnPasswordRequest } from '../../../codec/generated/loginpb.ts'
 import type { AuthRequest } from '../../apply/apply-auth.ts'
 import { wirePermission } from '../../apply/apply-auth.ts'
 import { problemWithAdministrator } from '../../apply/permission-check.ts'
-import type { ClientCall } from '../../caller.ts'
+import { SERVER, type ClientCall } from '../../caller.ts'
 import type { ReadOutcome } from '../../consensus/read-index.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
 import { etcdError } from '../../errors.ts'
 import { unary, type ServiceMethod } from '../rpc.ts'
 import type { AuditLog } from './audit-log.ts'
-import { logIn, type LoginParts } from './login.ts'
+import { logIn, userWithPassword, type LoginParts } from './login.ts'
+import { isIssuedToken, type CompanyLogins } from './oidc/company-logins.ts'
+import { tokenRefusal } from './oidc/token-errors.ts'
 
 /** bcrypt ignores further bytes. */
 const PASSWORD_BYTES_MAX = 72
@@ -45,6 +48,8 @@ export interface AuthServiceParts extends LoginParts {
   readonly readIndex: { wait(): Promise<ReadOutcome> }
   readonly passwords: Passwords
   readonly audit: AuditLog
+  /** Undefined without `--oidc-issuers`. */
+  readonly company: CompanyLogins | undefined
 }
 
 interface Answer {
@@ -72,6 +77,7 @@ export class AuthService {
       }),
       unary(Rpc.userDelete, (value, call) => this.#change({ case: 'userDelete', value }, call)),
       unary(Rpc.userChangePassword, (request, call) => this.#changePassword(request, call)),
+      unary(LoginService.changePassword, (request, call) => this.#changeOwnPassword(request, call)),
       unary(Rpc.userGrantRole, (value, call) =>
         this.#change({ case: 'userGrantRole', value }, call),
       ),
@@ -101,11 +107,11 @@ export class AuthService {
     await this.#awaitRead()
     const { audit, auth } = this.#parts
     try {
-      const token = await logIn(this.#parts, request, call)
+      const { user, token, issuer } = await this.#logIn(request, call)
       // etcd's clients close all their connections when a login fails, so a leak of them ends here.
-      call.account?.onUser?.(request.name)
+      call.account?.onUser?.(user)
       if (call.account?.isRefused === true) throw refusalOf({ kind: 'unary' }, call)
-      audit.onLogin(request.name, call.peerAddress, undefined)
+      audit.onLogin(user, call.peerAddress, undefined, issuer)
       return { header: this.#header(), token }
     } catch (error) {
       // Clients try to log in even when authentication is off; that is not worth logging.
@@ -114,6 +120,19 @@ export class AuthService {
       }
       throw error
     }
+  }
+
+  /** The password may be an issuer's token. The name is then optional. */
+  async #logIn(
+    { name, password }: AuthenticateRequest,
+    call: ClientCall,
+  ): Promise<{ user: string; token: string; issuer?: string }> {
+    const { auth, company } = this.#parts
+    if (!auth.enabled || company === undefined || !isIssuedToken(password))
+      return { user: name, token: await logIn(this.#parts, { name, password }, call) }
+    const { user, issuer } = await company.accept(password, call.peerAddress)
+    if (name === '' || name === user) return { user, token: password, issuer }
+    throw tokenRefusal(`the token names ${JSON.stringify(user)}, and the login another user`)
   }
 
   async #status(call: ClientCall): Promise<Answer & { enabled: boolean; authRevision: number }> {
@@ -146,6 +165,37 @@ export class AuthService {
       (await passwords.matches(password, stored))
     const passwordHash = isUnchanged ? stored : fresh
     return this.#change({ case: 'passwordChange', value: { name, passwordHash } }, call)
+  }
+
+  async #changeOwnPassword(request: OwnPasswordRequest, call: ClientCall): Promise<object> {
+    const { audit } = this.#parts
+    try {
+      await this.#replacePassword(request, call)
+      audit.onOwnPassword(request.name, call.peerAddress, undefined)
+      return {}
+    } catch (error) {
+      if (error instanceof StatusError)
+        audit.onOwnPassword(request.name, call.peerAddress, error.message)
+      throw error
+    }
+  }
+
+  /** The server proposes the change, because the applier accepts it only from administrators. */
+  async #replacePassword(
+    { name, oldPassword, password }: OwnPasswordRequest,
+    call: ClientCall,
+  ): Promise<void> {
+    if (password === '') throw new StatusError(STATUS.INVALID_ARGUMENT, 'the new password is empty')
+    const { auth, proposer } = this.#parts
+    await this.#awaitRead()
+    const user = await userWithPassword(this.#parts, { name, password: oldPassword }, call)
+    const value = { name, passwordHash: await this.#hash(password, '') }
+    // Hashing is slow, and an administrator may have reset the password in the meantime.
+    await this.#awaitRead()
+    if (auth.user(name)?.credentialRevision !== user.credentialRevision)
+      throw etcdError('auth-failed')
+    const outcome = await proposer.propose({ case: 'passwordChange', value }, SERVER)
+    if (!outcome.ok) throw etcdError(outcome.error)
   }
 
   /**

@@ -15,6 +15,9 @@ import { AuthService, type AuthServiceParts } from './auth-service.ts'
 import { Authenticator, type Tokens } from './authenticator.ts'
 import { JwtTokens } from './jwt-tokens.ts'
 import { LoginAttempts } from './login-attempts.ts'
+import { browserMethods } from './oidc/browser-service.ts'
+import { CompanyLogins } from './oidc/company-logins.ts'
+import { ExpiringCalls } from './oidc/expiring-calls.ts'
 import { PasswordCheck } from './password-check.ts'
 import { PasswordThreads } from './password-threads.ts'
 import { SimpleTokens } from './simple-tokens.ts'
@@ -36,11 +39,14 @@ export class Authentication {
   readonly #simpleTokens: SimpleTokens
   readonly #authenticator: Authenticator
   readonly #guard: AccessGuard
-  readonly #service: AuthService
+  readonly #methods: () => ServiceMethod[]
+  /** Both are undefined without `--oidc-issuers`. */
+  readonly #company: CompanyLogins | undefined
+  readonly #expiring: ExpiringCalls | undefined
 
   constructor(parts: AuthenticationParts, options: MemberOptions) {
     const { auth, audit, store, proposer, headers, readIndex } = parts
-    const { clock, wallMs, auth: settings = DEFAULT_AUTH_SETTINGS } = options
+    const { clock, wallMs, logger, auth: settings = DEFAULT_AUTH_SETTINGS } = options
     this.#parts = parts
     this.#passwords = options.passwords ?? new PasswordThreads(settings.bcryptCost)
     this.#simpleTokens = new SimpleTokens(clock, settings.simpleTokenTtlMs)
@@ -50,14 +56,20 @@ export class Authentication {
         : { type: 'jwt', tokens: new JwtTokens(settings.tokens, wallMs) }
     const { appliedIndex } = parts
     const awaitRead = (): Promise<void> => this.#awaitRead()
+    if (settings.issuers.length > 0) {
+      const ports = { auth, awaitRead, clock, wallMs, logger }
+      this.#company = new CompanyLogins(settings.issuers, ports)
+      this.#expiring = new ExpiringCalls(wallMs)
+    }
+    const company = this.#company
     this.#authenticator = new Authenticator(
-      { auth, tokens, appliedIndex, awaitRead },
+      { auth, tokens, company, audit, appliedIndex, awaitRead },
       settings.usesCertificateNames,
     )
     this.#guard = new AccessGuard(auth, audit)
     const passwords = this.#passwords
     const passwordCheck = new PasswordCheck(passwords, new LoginAttempts(clock), delay)
-    this.#service = new AuthService({
+    const service = new AuthService({
       auth,
       audit,
       store,
@@ -67,17 +79,20 @@ export class Authentication {
       tokens,
       passwords,
       passwordCheck,
+      company,
     })
+    this.#methods = () => [...service.methods(), ...browserMethods({ company, audit, wallMs })]
     this.#listen(auth)
   }
 
   methods(): ServiceMethod[] {
-    return this.#service.methods()
+    return this.#methods()
   }
 
   /** Wraps a method with the permission check. */
   guard(method: ServiceMethod): ServiceMethod {
-    const guarded = this.#guard.guard(method)
+    const checked = this.#guard.guard(method)
+    const guarded = this.#expiring?.guard(checked) ?? checked
     if (guarded.kind !== 'bidi') return guarded
     const handle: typeof guarded.handle = (requests, responses, call) =>
       guarded.handle(this.#authenticator.extendingToken(requests, call), responses, call)
@@ -107,18 +122,21 @@ export class Authentication {
     })()
   }
 
-  /** Whether there are simple tokens, which need ticks in order to expire. */
+  /** Whether there are simple tokens or calls of company logins, which need ticks in order to expire. */
   get hasTokens(): boolean {
-    return this.#simpleTokens.size > 0
+    return this.#simpleTokens.size > 0 || (this.#expiring?.size ?? 0) > 0
   }
 
   /** Runs on every heartbeat. */
   tick(): void {
     this.#simpleTokens.tick()
+    this.#company?.tick()
+    this.#expiring?.tick()
   }
 
   stop(): void {
     this.#passwords.stop()
+    this.#company?.stop()
   }
 
   /** Waits until everything committed before the client got its token is applied. */

@@ -6,9 +6,12 @@
 import type { AuthStore } from '../../../auth/auth-store.ts'
 import type { CallContext } from '../../../rpc/engine.ts'
 import type { RequestStream } from '../../../rpc/request-stream.ts'
+import { STATUS, StatusError } from '../../../rpc/status.ts'
 import type { Identity } from '../../../auth/identity.ts'
 import { ANONYMOUS } from '../../caller.ts'
+import type { AuditLog } from './audit-log.ts'
 import type { JwtTokens } from './jwt-tokens.ts'
+import { isIssuedToken, type CompanyLogins } from './oidc/company-logins.ts'
 import { indexOf, type SimpleTokens } from './simple-tokens.ts'
 
 /** The metadata keys that may hold a token, in order of precedence. */
@@ -23,6 +26,9 @@ export type Tokens =
 export interface AuthenticatorParts {
   readonly auth: AuthStore
   readonly tokens: Tokens
+  /** Undefined without `--oidc-issuers`. */
+  readonly company: CompanyLogins | undefined
+  readonly audit: AuditLog
   readonly appliedIndex: () => number
   /** Resolves once everything committed so far is applied. Rejects with a StatusError. */
   readonly awaitRead: () => Promise<void>
@@ -50,7 +56,10 @@ export class Authenticator {
     if (token !== undefined) {
       const identity = this.#identityBy(token)
       const isKnown = identity !== INVALID_TOKEN_IDENTITY && identity !== ANONYMOUS
-      return !isKnown && this.#isTooEarlyFor(token) ? this.#identifyLater(token) : identity
+      if (isKnown) return identity
+      return this.#isTooEarlyFor(token)
+        ? this.#identifyLater(token, context)
+        : this.#tryIssuers(identity, token, context)
     }
     if (!this.#auth.enabled) return ANONYMOUS
     const name = this.#usesCertificates ? context.certificateName : undefined
@@ -81,15 +90,38 @@ export class Authenticator {
     return index !== undefined && index > appliedIndex()
   }
 
-  async #identifyLater(token: string): Promise<Identity> {
+  async #identifyLater(token: string, context: CallContext): Promise<Identity> {
     const { tokens } = this.#parts
     await (tokens.type === 'jwt' ? tokens.tokens.loaded : this.#parts.awaitRead())
-    return this.#identityBy(token)
+    return this.#tryIssuers(this.#identityBy(token), token, context)
+  }
+
+  /** A token that this member does not know may be an issuer's. */
+  #tryIssuers(
+    identity: Identity,
+    token: string,
+    { peerAddress }: CallContext,
+  ): Identity | Promise<Identity> {
+    const { company, audit } = this.#parts
+    if (identity !== INVALID_TOKEN_IDENTITY || company === undefined || !isIssuedToken(token))
+      return identity
+    return company.accept(token, peerAddress).then(
+      ({ user, issuer, isNew }) => {
+        if (isNew) audit.onLogin(user, peerAddress, undefined, issuer)
+        return this.#identityBy(token)
+      },
+      (error: unknown) => {
+        if (error instanceof StatusError && error.code === STATUS.INVALID_ARGUMENT) return identity
+        throw error
+      },
+    )
   }
 
   #identityBy(token: string): Identity {
     if (!this.#auth.enabled) return ANONYMOUS
-    const { tokens } = this.#parts
+    const { tokens, company } = this.#parts
+    const issued = company?.identityOf(token)
+    if (issued !== undefined) return issued
     if (tokens.type === 'simple') {
       const user = tokens.tokens.userOf(token)
       return user === undefined ? INVALID_TOKEN_IDENTITY : this.#userNow(user)

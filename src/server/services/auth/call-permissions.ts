@@ -13,6 +13,7 @@ import type {
 } from '../../../codec/generated/etcdserverpb.ts'
 import type { ClientsService } from '../../../codec/generated/clientspb.ts'
 import type { HealthService } from '../../../codec/generated/health.ts'
+import type { LoginService } from '../../../codec/generated/loginpb.ts'
 import type { PromotionService, StandbyService } from '../../../codec/generated/standbypb.ts'
 import type { SettingsService } from '../../../codec/generated/settingspb.ts'
 import type { HistoryService } from '../../../codec/generated/historypb.ts'
@@ -70,6 +71,7 @@ export type CallPath =
   | PathsOf<typeof KVService>
   | PathsOf<typeof LeaseService>
   | PathsOf<typeof LockService>
+  | PathsOf<typeof LoginService>
   | PathsOf<typeof MaintenanceService>
   | PathsOf<typeof PromotionService>
   | PathsOf<typeof StandbyService>
@@ -120,6 +122,12 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/etcdserverpb.Auth/RoleDelete': 'administrator',
   '/etcdserverpb.Auth/RoleGrantPermission': 'administrator',
   '/etcdserverpb.Auth/RoleRevokePermission': 'administrator',
+  '/loginpb.Login/Issuers': 'nobody',
+  '/loginpb.Login/Begin': 'nobody',
+  '/loginpb.Login/Finish': 'nobody',
+  '/loginpb.Login/Renew': 'nobody',
+  // The request carries the old password.
+  '/loginpb.Login/ChangePassword': 'nobody',
   '/standbypb.Promotion/Run': 'administrator',
   '/standbypb.Standby/Status': 'administrator',
   '/standbypb.Standby/Append': 'administrator',

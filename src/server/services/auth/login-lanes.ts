@@ -15,6 +15,11 @@ interface Lanes {
   readonly waiting: (() => void)[]
 }
 
+/** Returns a peer's address without its port. */
+export function hostOfPeer(peerAddress: string): string {
+  return peerAddress.slice(0, peerAddress.lastIndexOf(':'))
+}
+
 export class LoginLanes {
   readonly #byAddress = new Map<string, Lanes>()
 

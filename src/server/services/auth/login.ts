@@ -5,6 +5,7 @@
  *                          ▲           retry if the password has changed ──┘
  */
 
+import type { UserState } from '../../../auth/auth-state.ts'
 import type { AuthStore } from '../../../auth/auth-store.ts'
 import type { CallContext } from '../../../rpc/engine.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
@@ -12,6 +13,7 @@ import { SERVER } from '../../caller.ts'
 import type { Proposer } from '../../consensus/proposer.ts'
 import { etcdError } from '../../errors.ts'
 import type { Tokens } from './authenticator.ts'
+import { hostOfPeer } from './login-lanes.ts'
 import type { PasswordCheck } from './password-check.ts'
 import { SimpleTokens } from './simple-tokens.ts'
 
@@ -27,26 +29,40 @@ export interface LoginParts {
   readonly proposer: Pick<Proposer, 'propose'>
 }
 
+interface Credentials {
+  readonly name: string
+  readonly password: string
+}
+
 /** Resolves with the token, or rejects with a StatusError. */
 export async function logIn(
   parts: LoginParts,
-  { name, password }: { readonly name: string; readonly password: string },
-  { peerAddress }: Pick<CallContext, 'peerAddress'>,
+  credentials: Credentials,
+  call: Pick<CallContext, 'peerAddress'>,
 ): Promise<string> {
-  const { auth, passwordCheck } = parts
-  const address = peerAddress.slice(0, peerAddress.lastIndexOf(':'))
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-    if (!auth.enabled) throw etcdError('auth-not-enabled')
-    const user = auth.user(name)
-    const isTooLong = password.length > TEXT_MAX || (user === undefined && name.length > TEXT_MAX)
-    if (isTooLong) throw etcdError('auth-failed')
-    const passwordHash = user?.passwordHash === '' ? undefined : user?.passwordHash
-    const isRight = await passwordCheck.isRight({ user: name, password, address, passwordHash })
-    if (!isRight || user === undefined) throw etcdError('auth-failed')
-    const token = await newToken(parts, name, user.credentialRevision)
+    const { name, credentialRevision } = await userWithPassword(parts, credentials, call)
+    const token = await newToken(parts, name, credentialRevision)
     if (token !== undefined) return token
   }
   throw etcdError('auth-old-revision')
+}
+
+/** Returns the user as it was before the check. Rejects unless the password is right. */
+export async function userWithPassword(
+  { auth, passwordCheck }: LoginParts,
+  { name, password }: Credentials,
+  { peerAddress }: Pick<CallContext, 'peerAddress'>,
+): Promise<UserState> {
+  if (!auth.enabled) throw etcdError('auth-not-enabled')
+  const user = auth.user(name)
+  const isTooLong = password.length > TEXT_MAX || (user === undefined && name.length > TEXT_MAX)
+  if (isTooLong) throw etcdError('auth-failed')
+  const address = hostOfPeer(peerAddress)
+  const passwordHash = user?.passwordHash === '' ? undefined : user?.passwordHash
+  const isRight = await passwordCheck.isRight({ user: name, password, address, passwordHash })
+  if (!isRight || user === undefined) throw etcdError('auth-failed')
+  return user
 }
 
 /** Returns undefined if the password changed after it was checked. */

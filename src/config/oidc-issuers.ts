@@ -1,0 +1,95 @@
+/**
+ * Parses `--oidc-issuers`: a list in which each issuer's URL is followed by its options, as in
+ * `https://login.example.com,audience=quorate,prefix=sso/`.
+ */
+
+import { reasonOf } from '../base/reason.ts'
+import { pemBlocks } from '../tls/pem.ts'
+import type { ReadFile } from '../tls/tls-files.ts'
+import { InvalidSetting } from './given-settings.ts'
+import { listItems, quoted } from './texts.ts'
+
+export interface IssuerSettings {
+  /** A token's `iss` must be exactly this text. */
+  readonly url: string
+  /** A token's `aud` must include one of these. */
+  readonly audiences: readonly string[]
+  /** The claim whose value, after `prefix`, is the user's name. */
+  readonly claim: string
+  readonly prefix: string
+  /** Undefined if the issuer is not for browser logins. */
+  readonly clientId: string | undefined
+  /** In PEM form. Undefined stands for Node's own CAs. */
+  readonly authorities: string[] | undefined
+}
+
+const OPTION = /^(audience|claim|prefix|client-id|ca-file)=(.*)$/s
+const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/
+
+/** Throws an InvalidSetting, whose message starts with `label`. */
+export function parseIssuers(text: string, label: string, readFile: ReadFile): IssuerSettings[] {
+  if (text === '') return []
+  try {
+    const issuers = groupsIn(text).map(([url, options]) => issuerOf(url, options, readFile))
+    checkDistinct(issuers)
+    return issuers
+  } catch (error) {
+    throw new InvalidSetting(`${label}: ${reasonOf(error)}`)
+  }
+}
+
+/** Whether nobody on the network can alter what this URL returns. */
+export function isProtectedUrl({ protocol, hostname }: URL): boolean {
+  return protocol === 'https:' || (protocol === 'http:' && LOOPBACK.test(hostname))
+}
+
+function groupsIn(text: string): [url: string, options: Map<string, string>][] {
+  const groups: [string, Map<string, string>][] = []
+  for (const item of listItems(text)) {
+    const [, name, value = ''] = OPTION.exec(item) ?? []
+    const options = groups.at(-1)?.[1]
+    if (name === undefined || options === undefined) groups.push([checkedUrl(item), new Map()])
+    else if (options.has(name)) throw new Error(`${name} is given twice for one issuer`)
+    else if (value === '' && name !== 'prefix') throw new Error(`${name} is empty`)
+    else options.set(name, value)
+  }
+  return groups
+}
+
+function checkedUrl(text: string): string {
+  if (/^[^\s?#@]+$/.test(text) && URL.canParse(text) && isProtectedUrl(new URL(text))) return text
+  throw new Error(
+    `expected an https URL, followed by audience=, client-id=, prefix=, claim= or ca-file=, ` +
+      `not ${quoted(text)}`,
+  )
+}
+
+function issuerOf(url: string, options: Map<string, string>, readFile: ReadFile): IssuerSettings {
+  const clientId = options.get('client-id')
+  const audiences = [options.get('audience'), clientId].filter((one) => one !== undefined)
+  if (audiences.length === 0) throw new Error(`${url} needs audience or client-id`)
+  // Without a prefix, the issuer could name the users of client certificates.
+  const prefix = options.get('prefix')
+  if (prefix === undefined) throw new Error(`${url} needs a prefix for names, such as prefix=sso/`)
+  const caFile = options.get('ca-file')
+  const authorities = caFile === undefined ? undefined : authoritiesIn(caFile, readFile)
+  return { url, audiences, claim: options.get('claim') ?? 'sub', prefix, clientId, authorities }
+}
+
+function authoritiesIn(path: string, readFile: ReadFile): string[] {
+  const blocks = pemBlocks(readFile(path)).filter(({ label }) => label.endsWith('CERTIFICATE'))
+  if (blocks.length === 0) throw new Error(`${path} is not a certificate in PEM form`)
+  return blocks.map(({ text }) => text)
+}
+
+function checkDistinct(issuers: readonly IssuerSettings[]): void {
+  for (const one of issuers) {
+    for (const other of issuers.filter((issuer) => issuer !== one)) {
+      if (one.url === other.url) throw new Error(`${one.url} is given twice`)
+      if (!one.prefix.startsWith(other.prefix)) continue
+      throw new Error(
+        `${other.url} could name the users of ${one.url}: no prefix may start with another`,
+      )
+    }
+  }
+}
