@@ -2,6 +2,7 @@
 
 import { render } from 'preact'
 import { followCluster } from './cluster-state.ts'
+import { finishCompanyLogin } from './frame/company-login.tsx'
 import { applyPreferences } from './frame/preferences.ts'
 import { keepSession } from './frame/session-storage.ts'
 import { Shell } from './frame/shell.tsx'
@@ -9,6 +10,7 @@ import { runShortcut } from './frame/shortcuts.ts'
 
 applyPreferences()
 keepSession()
+void finishCompanyLogin()
 followCluster()
 addEventListener('keydown', runShortcut)
 render(<Shell />, document.body)

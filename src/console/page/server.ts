@@ -5,7 +5,8 @@
 
 import { nextLogin, startSession, token, user } from './session.ts'
 
-const LOGIN_PATH = 'v3/auth/authenticate'
+/** These calls need no token, and never wait for a login. */
+const LOGIN_PATHS = /^v3\/(auth\/authenticate$|login\/)/
 const UNAUTHENTICATED = 16
 /** Other errors that a new login resolves. */
 const STALE_LOGIN = /^etcdserver: (user name is empty|revision of auth store is old)$/
@@ -41,7 +42,7 @@ export async function ask<Body>(
 
 export async function logIn(name: string, password: string): Promise<void> {
   try {
-    const result = await ask<{ token?: string }>(LOGIN_PATH, { name, password })
+    const result = await ask<{ token?: string }>('v3/auth/authenticate', { name, password })
     startSession({ user: name, token: result.token ?? '' })
   } catch (error) {
     if (!(error instanceof ServerError && error.message === AUTH_IS_OFF)) throw error
@@ -75,13 +76,14 @@ async function send(
   timeoutMs?: number,
 ): Promise<Response> {
   const sender = user.peek()
+  const isLogin = LOGIN_PATHS.test(path)
   for (;;) {
-    const sent = path === LOGIN_PATH ? '' : token.peek()
+    const sent = isLogin ? '' : token.peek()
     const response = await post(path, payload, sent, abort, timeoutMs)
     if (response.ok) return response
     const error = await errorOf(response)
     if (error.code !== UNAUTHENTICATED && !STALE_LOGIN.test(error.message)) throw error
-    if (path === LOGIN_PATH) throw error
+    if (isLogin) throw error
     await nextLogin(sent)
     // One user's request must never run with another's permissions.
     if (sender !== '' && sender !== user.peek()) throw error

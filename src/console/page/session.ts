@@ -5,6 +5,8 @@ import { batch, computed, signal } from '@preact/signals'
 export interface Session {
   readonly user: string
   readonly token: string
+  /** Set for a company login. */
+  readonly issuer?: string
 }
 
 export const session = signal<Session | null>(null)

@@ -42,6 +42,8 @@ export const COMMON = {
   ],
   permissionError: ['Your roles do not allow this.', '您的角色没有此权限。'],
   readOnlyError: ['This console is read-only.', '此控制台为只读。'],
+  companyLoginError: ['Your company login was refused.', '公司账号登录被拒绝。'],
+  issuerError: ['The member cannot reach the identity provider.', '此成员无法连接身份提供方。'],
   passwordError: ['Incorrect user name or password.', '用户名或密码错误。'],
   tokenError: ['Your session has expired.', '登录已失效。'],
   compactedError: ['This revision has been compacted.', '此修订版本已被压缩清除。'],

@@ -42,6 +42,9 @@ const READING: ReadonlySet<string> = new Set([
   'auth/user/list',
   'auth/role/get',
   'auth/role/list',
+  'login/issuers',
+  'login/begin',
+  'login/finish',
 ])
 
 /** The calls of the console's own API that write. */

@@ -9,6 +9,7 @@ import { Dialog } from '../ui/dialog.tsx'
 import { focused } from '../ui/focused.ts'
 import { meaningOf } from '../ui/meaning.ts'
 import { Problem } from '../ui/problem.tsx'
+import { CompanyLogin } from './company-login.tsx'
 import { t } from './texts.ts'
 
 const METRICS_TIMEOUT_MS = 5000
@@ -18,6 +19,7 @@ export function Login(): JSX.Element {
     <div class="login card">
       <h1>{t('logIn')}</h1>
       <p class="quiet">{t('loginAsked')}</p>
+      <CompanyLogin />
       <Form />
     </div>
   )
@@ -29,6 +31,7 @@ export function LoginDialog(): JSX.Element {
     <Dialog label={t('logIn')} onClose={() => undefined}>
       <h2>{t('logIn')}</h2>
       <p class="quiet">{t('sessionExpired')}</p>
+      <CompanyLogin />
       <Form />
     </Dialog>
   )

@@ -6,8 +6,9 @@ import { clusterName } from '../cluster-state.ts'
 import { useCommands, type Command } from '../commands.ts'
 import { language } from '../language.ts'
 import { goTo, linkTo, PAGES, parameter, route, type MenuPage } from '../route.ts'
-import { isLoggedOut, logOut, user } from '../session.ts'
+import { isLoggedOut, logOut, session, user } from '../session.ts'
 import { IS_READ_ONLY } from '../shell-mode.ts'
+import { OwnPassword } from './own-password.tsx'
 import { isDark, switchLanguage, switchTheme } from './preferences.ts'
 import { t } from './texts.ts'
 
@@ -60,6 +61,9 @@ export function Menu(): JSX.Element {
               {t('logOut')}
             </button>
           </p>
+        )}
+        {session.value !== null && session.value.issuer === undefined && !IS_READ_ONLY && (
+          <OwnPassword />
         )}
         <button
           type="button"

@@ -22,6 +22,13 @@ export const t = translator({
   logOut: ['Log out', '退出'],
   userName: ['User', '用户'],
   password: ['Password', '密码'],
+  logInWith: ['Log in with {name}', '通过 {name} 登录'],
+  changePassword: ['Change password', '修改密码'],
+  oldPassword: ['Old password', '旧密码'],
+  newPassword: ['New password', '新密码'],
+  repeatedPassword: ['New password again', '再次输入新密码'],
+  passwordsDiffer: ['The new passwords do not match.', '两次输入的新密码不一致。'],
+  passwordChanged: ['Your password has been changed.', '密码已修改。'],
   loginNoLeader: [
     'You cannot log in, because this member has no leader.',
     '此成员没有领导者，因此无法登录。',

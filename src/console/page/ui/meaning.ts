@@ -4,6 +4,8 @@ import type { CommonText } from '../texts.ts'
 
 /** The first match wins. */
 const MEANINGS: readonly (readonly [text: RegExp, meaning: CommonText])[] = [
+  [/company login refused/, 'companyLoginError'],
+  [/the issuer .* is unavailable/, 'issuerError'],
   [/would exceed its quota/, 'folderQuotaError'],
   [/no leader|leader changed|not leader/, 'noLeaderError'],
   [/timed out|deadline exceeded/, 'timeoutError'],
