@@ -86,6 +86,7 @@ export const EXAMPLES = [
   'quorate context add prod --endpoints https://10.0.0.1:2379 --cacert ca.pem --user ann',
   'quorate context list',
   'quorate context remove prod',
+  'quorate login --context prod',
 
   'quorate snapshot save backup.db',
   'quorate snapshot status backup.db -w table',

@@ -64,7 +64,19 @@ export async function clientOptions(
   const saved = await flagsOfContext(context, flags)
   const ask = () => input.password(`Password of ${saved.user} at ${context}: `)
   const flagNames = { endpoints: '"quorate context add"', prefix: '--' }
-  return { ...(await optionsOf(saved, ask)), context, flagNames }
+  const options = { ...(await optionsOf(saved, ask)), context, flagNames }
+  if (saved.user || options.user !== undefined || options.token !== undefined) return options
+  return { ...options, user: await companyLoginOf(context, options) }
+}
+
+/** Returns the login that `quorate login` has saved, if any. */
+async function companyLoginOf(
+  context: string,
+  options: ClientOptions,
+): Promise<ClientOptions['user']> {
+  const { readLogin, currentToken } = await import('./contexts/saved-login.ts')
+  const saved = await readLogin(context)
+  return saved && { name: saved.user, password: () => currentToken(context, options) }
 }
 
 /** A login on the command line replaces the context's, so that an operator can act as root. */

@@ -4,7 +4,7 @@ import { Help } from 'commander'
 import { shownIn, type CommandEntry, type CommandTable } from './command-spec.ts'
 import { AUTH_COMMANDS } from './tables/auth.ts'
 import { CLUSTER_COMMANDS } from './tables/cluster.ts'
-import { CONTEXT } from './tables/contexts.ts'
+import { CONTEXT, LOGIN } from './tables/contexts.ts'
 import { COORDINATION_COMMANDS } from './tables/coordination.ts'
 import { DATA_COMMANDS } from './tables/data.ts'
 import { KEY_COMMANDS } from './tables/keys.ts'
@@ -29,7 +29,7 @@ export const SECTIONS: Readonly<Record<string, CommandTable>> = {
   Settings: SETTINGS_COMMANDS,
   Coordination: COORDINATION_COMMANDS,
   Cluster: CLUSTER_COMMANDS,
-  Access: { ...AUTH_COMMANDS, context: CONTEXT },
+  Access: { ...AUTH_COMMANDS, context: CONTEXT, login: LOGIN },
   Data: DATA_COMMANDS,
   Other: { ...TOOL_COMMANDS, manual: MANUAL },
 }

@@ -63,8 +63,9 @@ export async function changePassword(
     await callAndPrint(invocation, auth.userChangePassword, { name, password }, 'Password updated')
   } catch (denial) {
     if (user?.name !== name || !isRefusal(denial, 'permission-denied')) throw denial
+    const { password: old } = user
     // etcd's call is for administrators. Other users change their own password with the old one.
-    const request = { name, oldPassword: user.password, password }
+    const request = { name, oldPassword: typeof old === 'string' ? old : await old(), password }
     await callAndPrint(invocation, LoginService.changePassword, request, 'Password updated').catch(
       (error: unknown) => {
         throw hasCode(error, STATUS.UNIMPLEMENTED) ? denial : error

@@ -16,6 +16,7 @@ import {
   removeContext,
   type SavedContext,
 } from './context-store.ts'
+import { readLogin, type SavedLogin } from './saved-login.ts'
 
 export async function add({ args, flags }: Invocation<[string], SavedContext>): Promise<void> {
   const [name] = args
@@ -36,7 +37,8 @@ export async function list({ flags }: Invocation): Promise<void> {
   const contexts = await Promise.all(
     (await contextNames()).map(async (name) => {
       const context = await readContext(name)
-      return { name, endpoints: context.endpoints, login: loginText(context) }
+      const login = loginText(context, await readLogin(name))
+      return { name, endpoints: context.endpoints, login }
     }),
   )
   if (flags.writeOut === 'json') return print([jsonLine({ contexts })])
@@ -58,9 +60,13 @@ async function existingPath(path: string): Promise<string> {
   return resolve(path)
 }
 
-function loginText({ user, tokenFile, tokenCommand, cert }: SavedContext): string {
+function loginText(
+  { user, tokenFile, tokenCommand, cert }: SavedContext,
+  saved?: SavedLogin,
+): string {
   if (tokenFile) return 'token file'
   if (tokenCommand) return 'token command'
   if (user) return `user ${user}`
+  if (saved) return `company login ${saved.user}`
   return cert ? 'certificate' : 'no login'
 }

@@ -65,6 +65,11 @@ export async function removeContext(name: string): Promise<void> {
   await rm(contextFolder(name), { recursive: true })
 }
 
+/** A certificate does not count, because the servers may need one besides a token. */
+export function hasOwnLogin({ user, tokenFile, tokenCommand }: SavedContext): boolean {
+  return Boolean(user || tokenFile || tokenCommand)
+}
+
 function allContextsFolder(): string {
   return join(envPaths('quorate', { suffix: '' }).config, 'contexts')
 }
@@ -96,6 +101,6 @@ function objectOf(json: string): Record<string, unknown> {
   }
 }
 
-function hasErrorCode(error: unknown, code: string): boolean {
+export function hasErrorCode(error: unknown, code: string): boolean {
   return (error as NodeJS.ErrnoException).code === code
 }

@@ -1,7 +1,7 @@
-/** The commands that name clusters. */
+/** The commands that name clusters, and log in to them. */
 
 import type { CommandEntry, FlagSpec, ValueSpec } from '../command-spec.ts'
-import { parseEndpoints, parseNonEmpty } from '../value-parsers.ts'
+import { parseEndpoints, parseNonEmpty, parsePort } from '../value-parsers.ts'
 import { CONNECTION_FLAGS } from './global-flags.ts'
 
 const actions = () => import('../contexts/context-commands.ts')
@@ -54,4 +54,21 @@ export const CONTEXT: CommandEntry = {
       load: async () => (await actions()).remove,
     },
   },
+}
+
+export const LOGIN: CommandEntry = {
+  summary: "Log in to a context with your company's account, in a browser",
+  details: 'It saves the tokens with the context, and later commands renew them.',
+  flags: [
+    { syntax: '--issuer <url>', help: 'the issuer to use, if the cluster has several' },
+    {
+      syntax: '--port <number>',
+      help: 'the port on 127.0.0.1 to which the browser returns',
+      parse: parsePort,
+      shownDefault: 'any free one',
+    },
+  ],
+  formats: [],
+  isExtension: true,
+  load: async () => (await import('../contexts/login-command.ts')).login,
 }

@@ -1,0 +1,99 @@
+/** `quorate login`: the issuer sends the browser back to a port on loopback, as in RFC 8252. */
+
+import { spawn } from 'node:child_process'
+import { on, once } from 'node:events'
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { UsageError } from '../../base/usage-error.ts'
+import { hasCode } from '../../client/client-call.ts'
+import type { Stub } from '../../client/stubs.ts'
+import { LoginService } from '../../codec/generated/loginpb.ts'
+import { isProtectedUrl } from '../../config/oidc-issuers.ts'
+import { STATUS } from '../../rpc/status.ts'
+import type { Invocation } from '../command-spec.ts'
+import { printText, warn } from '../output.ts'
+import { hasOwnLogin, readContext } from './context-store.ts'
+import { loginClient, saveLogin } from './saved-login.ts'
+
+const WAIT_MINUTES = 10
+const OPENERS: Partial<Record<NodeJS.Platform, readonly string[]>> = {
+  darwin: ['open'],
+  win32: ['rundll32', 'url.dll,FileProtocolHandler'],
+}
+
+interface LoginFlags {
+  readonly issuer?: string
+  readonly port?: number
+}
+
+export async function login({ flags, options }: Invocation<[], LoginFlags>): Promise<void> {
+  const { context } = options
+  if (context === undefined)
+    throw new UsageError(
+      'a login is saved in a context; give --context, after "quorate context add"',
+    )
+  if (hasOwnLogin(await readContext(context)))
+    throw new UsageError(`the context ${context} has another way to log in; add one without it`)
+  const client = loginClient(options)
+  const server = createServer()
+  try {
+    const service = client.service(LoginService)
+    const issuer = await chooseIssuer(service, flags.issuer)
+    await once(server.listen(flags.port ?? 0, '127.0.0.1'), 'listening')
+    const redirectUri = `http://127.0.0.1:${(server.address() as AddressInfo).port}/callback`
+    const { url, attempt } = await service.begin({ issuer, redirectUri, offline: true })
+    showPage(new URL(url))
+    const query = await returnedQuery(server, attempt?.state)
+    const tokens = await service.finish({ attempt, query })
+    await saveLogin(context, issuer, tokens)
+    printText([`Logged in to ${context} as ${tokens.user}`])
+    if (tokens.refreshToken === '')
+      warn(
+        `The issuer allows no renewal, so this login ends in ${Math.floor(tokens.validMs / 60_000)} min.`,
+      )
+  } finally {
+    server.close().closeAllConnections()
+    await client.close()
+  }
+}
+
+async function chooseIssuer(service: Stub<typeof LoginService>, given?: string): Promise<string> {
+  const { issuers } = await service.issuers({}).catch((error: unknown) => {
+    if (hasCode(error, STATUS.UNIMPLEMENTED)) return { issuers: [] as string[] }
+    throw error
+  })
+  if (issuers.length === 0)
+    throw new Error('the cluster has no browser login; it needs a client-id in --oidc-issuers')
+  const [only, ...others] = issuers.filter((one) => given === undefined || one === given)
+  if (only !== undefined && others.length === 0) return only
+  throw new UsageError(`--issuer must be one of ${issuers.join(', ')}`)
+}
+
+function showPage(url: URL): void {
+  if (!isProtectedUrl(url)) throw new Error('the login page is not an https URL')
+  warn(`Log in on this page:\n${url.href}`)
+  if (!process.stderr.isTTY) return
+  const [program = 'xdg-open', ...args] = OPENERS[process.platform] ?? []
+  // The user can still open the printed URL if this fails.
+  spawn(program, [...args, url.href], { stdio: 'ignore', detached: true })
+    .on('error', () => undefined)
+    .unref()
+}
+
+/** Waits for the request that has this login's state. Any local program can send others. */
+async function returnedQuery(server: Server, state: string | undefined): Promise<string> {
+  const signal = AbortSignal.timeout(WAIT_MINUTES * 60_000)
+  try {
+    for await (const event of on(server, 'request', { signal })) {
+      const [request, response] = event as [IncomingMessage, ServerResponse]
+      const query = /^\/callback\?(.*)/.exec(request.url ?? '')?.[1] ?? ''
+      const isOwn = new URLSearchParams(query).get('state') === state
+      response.writeHead(isOwn ? 200 : 404, { 'content-type': 'text/plain' })
+      response.end(isOwn ? 'Close this page, and see the result in your terminal.\n' : '')
+      if (isOwn) return query
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error
+  }
+  throw new Error(`the browser did not return within ${WAIT_MINUTES} minutes`)
+}
