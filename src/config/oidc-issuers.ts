@@ -48,7 +48,8 @@ function groupsIn(text: string): [url: string, options: Map<string, string>][] {
   for (const item of listItems(text)) {
     const [, name, value = ''] = OPTION.exec(item) ?? []
     const options = groups.at(-1)?.[1]
-    if (name === undefined || options === undefined) groups.push([checkedUrl(item), new Map()])
+    if (name === undefined || options === undefined)
+      groups.push([checkedUrl(item), new Map<string, string>()])
     else if (options.has(name)) throw new Error(`${name} is given twice for one issuer`)
     else if (value === '' && name !== 'prefix') throw new Error(`${name} is empty`)
     else options.set(name, value)

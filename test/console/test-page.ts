@@ -14,6 +14,8 @@ export interface PageOptions {
   readonly locale?: string
   /** Ignores the browser's errors about failed requests, which this test causes on purpose. */
   readonly isRefused?: boolean
+  /** The origin of an issuer, which the browser may visit. */
+  readonly issuer?: string
 }
 
 const REFUSED = /^Failed to load resource: (the server responded with a status of 40|net::ERR_)/
@@ -39,7 +41,7 @@ export class TestBrowser {
       locale: options.locale ?? 'en',
     })
     context.setDefaultTimeout(PATIENCE_MS)
-    const page = new TestPage(await context.newPage(), serverUrl, options.isRefused === true)
+    const page = new TestPage(await context.newPage(), serverUrl, options)
     await page.goTo(hash)
     return page
   }
@@ -54,7 +56,7 @@ export class TestPage {
   readonly #url: string
   readonly #faults: string[] = []
 
-  constructor(page: Page, serverUrl: string, isRefused: boolean) {
+  constructor(page: Page, serverUrl: string, { isRefused, issuer }: PageOptions) {
     this.page = page
     this.#url = `${serverUrl}/ui/`
     const { origin } = new URL(serverUrl)
@@ -64,7 +66,8 @@ export class TestPage {
     })
     page.on('pageerror', (error) => this.#faults.push(String(error)))
     page.on('request', (request) => {
-      if (new URL(request.url()).origin !== origin) this.#faults.push(`asks ${request.url()}`)
+      if (![origin, issuer].includes(new URL(request.url()).origin))
+        this.#faults.push(`asks ${request.url()}`)
     })
   }
 

@@ -26,13 +26,14 @@ class Member {
   aheadMs = 0
   readonly audit = recordingLogger()
   readonly log = recordingLogger()
+  readonly passwords = { ...PASSWORDS }
 
   static async start(flag: string, authority = ''): Promise<Member> {
     const member = new Member()
     const issuers = parseIssuers(flag, '--oidc-issuers', () => authority)
     const options: Partial<MemberOptions> = {
       auth: { ...DEFAULT_AUTH_SETTINGS, issuers, usesCertificateNames: true },
-      passwords: PASSWORDS,
+      passwords: member.passwords,
       wallMs: () => Date.now() + member.aheadMs,
       heartbeatIntervalMs: 10,
       logger: member.log,
@@ -108,6 +109,16 @@ describe('a token', () => {
     expect(member.audit.messages).toEqual(['login'])
   })
 
+  test('leaves the cache after 4 MiB of others, and is then verified again', async () => {
+    const [member, issuer] = await start()
+    const token = await member.logIn(await issuer.sign())
+    const more = 'x'.repeat(12_000)
+    for (let jti = 0; jti < 270; jti++) await member.get(await issuer.sign({ jti, more }))
+    member.audit.messages.length = 0
+    await member.get(token)
+    expect(member.audit.messages).toEqual(['login'])
+  })
+
   const inSeconds = (seconds: number): number => Math.floor(Date.now() / 1000) + seconds
   test.each<[string, (issuer: ScriptedIssuer) => Promise<string> | string, string | RegExp]>([
     ['another issuer', (one) => one.sign({ iss: `${one.url}/` }), 'not in --oidc-issuers'],
@@ -119,7 +130,7 @@ describe('a token', () => {
     ['a start in ten minutes', (one) => one.sign({ nbf: inSeconds(600) }), '"nbf"'],
     ['the type of a logout', (one) => one.sign({}, { typ: 'logout+jwt' }), 'neither'],
     ['the claim of a logout', (one) => one.sign({ events: {} }), 'neither'],
-    ['a type that is no text', (one) => one.sign({}, { typ: { toString: 1 } }), /neither|invalid/],
+    ['a type that is no text', (one) => one.sign({}, { typ: { toString: 1 } }), 'neither'],
     ['a name that is no text', (one) => one.sign({ sub: ['ann'] }), 'no text in the claim "sub"'],
     ['an unknown user', (one) => one.sign({ sub: 'eve' }), NOBODY],
     ['a user with a password', (one) => one.sign({ sub: 'bob' }), NOBODY],
@@ -270,6 +281,22 @@ describe('an issuer', () => {
     expect(await isSettled(waiting)).toBe(false)
   })
 
+  test('gets at most 32 renewals at once', async () => {
+    const issuer = await newIssuer()
+    issuer.metadata = { token_endpoint: `${issuer.url}/token` }
+    const member = await Member.start(`${issuer.url},client-id=quorate,prefix=sso/`)
+    await member.logIn(await issuer.sign())
+    Object.assign(issuer, { state: 'silent', requests: 0 })
+    const renew = (): Promise<object> =>
+      member.bench.test.call('/loginpb.Login/Renew', { issuer: issuer.url, refreshToken: 'x' })
+    const waiting = Array.from({ length: 32 }, () => renew().catch(String))
+    await expect(renew()).rejects.toThrow('too many requests')
+    await until('the others have arrived', () => issuer.requests === 32)
+    issuer.stop()
+    for (const failure of await Promise.all(waiting)) expect(failure).toContain('is unavailable')
+    await expect(renew()).rejects.toThrow('is unavailable')
+  })
+
   test.each([
     ['names another issuer', { issuer: 'https://127.0.0.1' }],
     ['names keys without TLS', { jwks_uri: 'ftp://127.0.0.1/keys' }],
@@ -311,5 +338,16 @@ describe('changing your own password', () => {
     await expect(member.get(token)).rejects.toThrow(INVALID)
     await expect(member.logIn('old', 'sso/bob')).rejects.toThrow('authentication failed')
     await member.logIn('new', 'sso/bob')
+  })
+
+  test("does not undo an administrator's reset during its hashing", async () => {
+    const member = await Member.start('')
+    member.passwords.hash = async (password) => {
+      if (password === 'new')
+        await member.change('UserChangePassword', { name: 'sso/bob', password: 'reset' })
+      return PASSWORDS.hash(password)
+    }
+    await expect(change(member, 'sso/bob', 'old')).rejects.toThrow('authentication failed')
+    await member.logIn('reset', 'sso/bob')
   })
 })

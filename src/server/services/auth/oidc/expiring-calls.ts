@@ -44,7 +44,7 @@ export class ExpiringCalls {
       const bound = this.#bind(responses, call)
       method.handle(input, bound ?? responses, bound ?? call)
     }
-    return { ...method, handle } as ServiceMethod
+    return { ...method, handle }
   }
 
   /** Runs on every heartbeat. */

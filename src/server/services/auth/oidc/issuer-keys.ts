@@ -46,7 +46,7 @@ export class IssuerKeys {
     this.http = {
       [oauth.customFetch]: (href: string, request: IssuerRequest) =>
         fetchFromIssuer(settings, href, request, ports.stopped),
-      // `fetchFromIssuer` has its own rule, which admits loopback.
+      // oxlint-disable-next-line typescript/no-deprecated -- `fetchFromIssuer` checks for TLS.
       [oauth.allowInsecureRequests]: true,
     }
   }
