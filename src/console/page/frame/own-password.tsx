@@ -2,6 +2,7 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
+import { useCommands } from '../commands.ts'
 import { ask, logIn } from '../server.ts'
 import { user } from '../session.ts'
 import { Dialog } from '../ui/dialog.tsx'
@@ -13,9 +14,11 @@ const FIELDS = ['oldPassword', 'newPassword', 'repeatedPassword'] as const
 
 export function OwnPassword(): JSX.Element {
   const isOpen = useSignal(false)
+  const open = (): void => void (isOpen.value = true)
+  useCommands(() => [{ title: t('changePassword'), run: open }])
   return (
     <>
-      <button type="button" class="link" onClick={() => (isOpen.value = true)}>
+      <button type="button" class="link own-password" onClick={open}>
         {t('changePassword')}
       </button>
       {isOpen.value && <PasswordDialog onClose={() => (isOpen.value = false)} />}
