@@ -79,13 +79,13 @@ describe('an authorization code', () => {
     ['state', /state/],
     ['nonce', /nonce/],
     ['verifier', /invalid_grant/],
-  ])("is refused with another login's %s", async (field, reason) => {
+  ])("fails with another login's %s", async (field, reason) => {
     const [{ attempt, query }, other] = [await authorize(), await authorize()]
     const mixed = { ...attempt, [field]: other.attempt[field] }
     await expect(finish({ attempt: mixed, query })).rejects.toThrow(reason)
   })
 
-  test('is refused if the response names another issuer, or none', async () => {
+  test('fails if the response names another issuer, or none', async () => {
     const { attempt, query } = await authorize()
     for (const iss of ['iss=https://127.0.0.1', '']) {
       const changed = query.replace(/iss=[^&]*/, iss)

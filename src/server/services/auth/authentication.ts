@@ -122,7 +122,7 @@ export class Authentication {
     })()
   }
 
-  /** Whether there are simple tokens or calls of company logins, which need ticks in order to expire. */
+  /** Whether there are simple tokens or calls of company logins, which need ticks to expire. */
   get hasTokens(): boolean {
     return this.#simpleTokens.size > 0 || (this.#expiring?.size ?? 0) > 0
   }

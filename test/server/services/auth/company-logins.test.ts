@@ -152,14 +152,14 @@ describe('a token', () => {
         (await one.sign()).replace(/[^.]+$/, (await one.sign({ sub: 'eve' })).split('.')[2]!),
       'signature verification failed',
     ],
-  ])('is refused with %s', async (_name, make, reason) => {
+  ])('fails with %s', async (_name, make, reason) => {
     const [member, issuer] = await start()
     const token = await make(issuer)
     await expect(member.logIn(token)).rejects.toThrow(reason)
     await expect(member.get(token)).rejects.toThrow(INVALID)
   })
 
-  test('is accepted from an issuer whose clock is 30 s ahead', async () => {
+  test('works from an issuer whose clock is 30 s ahead', async () => {
     const [member, issuer] = await start()
     expect(await member.get(await issuer.sign({ nbf: inSeconds(30) }))).toBeDefined()
   })
@@ -256,7 +256,7 @@ describe('an issuer', () => {
     expect(issuer.requests).toBe(2)
   })
 
-  test('that is down keeps its known keys, and is asked again for new ones', async () => {
+  test('may be down: its known keys work, and new ones once it is back', async () => {
     const [member, issuer] = await start()
     await member.logIn(await issuer.sign())
     const withKnownKey = await issuer.sign({ jti: 'unseen' })
@@ -268,7 +268,7 @@ describe('an issuer', () => {
     expect(await member.get(await member.logIn(await issuer.sign()))).toBeDefined()
   })
 
-  test('that is silent delays neither the start nor other logins', async () => {
+  test('may be silent, which delays neither the start nor other logins', async () => {
     const [sso, ci] = [await newIssuer(), await newIssuer()]
     sso.state = 'silent'
     const member = await Member.start(
@@ -301,14 +301,14 @@ describe('an issuer', () => {
     ['names another issuer', { issuer: 'https://127.0.0.1' }],
     ['names keys without TLS', { jwks_uri: 'ftp://127.0.0.1/keys' }],
     ['is too large', { more: 'x'.repeat(300_000) }],
-  ])('is not used if its metadata %s', async (_name, metadata) => {
+  ])('logs nobody in if its metadata %s', async (_name, metadata) => {
     const issuer = await newIssuer()
     issuer.metadata = metadata
     const member = await Member.start(`${issuer.url},audience=quorate,prefix=sso/`)
     await expect(member.logIn(await issuer.sign())).rejects.toThrow('is unavailable')
   })
 
-  test('with TLS needs a certificate from ca-file, and its keys need TLS too', async () => {
+  test('needs a certificate from ca-file, and TLS for its keys too', async () => {
     const authority = newAuthority()
     const issuer = await newIssuer(signedBy(authority, 'issuer'))
     const flag = `${issuer.url},audience=quorate,prefix=sso/`
