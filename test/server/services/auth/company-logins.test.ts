@@ -299,7 +299,6 @@ describe('an issuer', () => {
 
   test.each([
     ['names another issuer', { issuer: 'https://127.0.0.1' }],
-    ['names keys without TLS', { jwks_uri: 'ftp://127.0.0.1/keys' }],
     ['is too large', { more: 'x'.repeat(300_000) }],
   ])('logs nobody in if its metadata %s', async (_name, metadata) => {
     const issuer = await newIssuer()

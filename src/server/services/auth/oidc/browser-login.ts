@@ -11,7 +11,7 @@ import type {
   LoginAttempt,
 } from '../../../../codec/generated/loginpb.ts'
 import type { IssuerSettings } from '../../../../config/oidc-issuers.ts'
-import type { StatusError } from '../../../../rpc/status.ts'
+import { StatusError } from '../../../../rpc/status.ts'
 import { etcdError } from '../../../errors.ts'
 import { endpointOf } from './issuer-fetch.ts'
 import type { IssuerKeys, IssuerPorts } from './issuer-keys.ts'
@@ -105,7 +105,7 @@ export class BrowserLogin {
     try {
       return await work(metadata)
     } catch (error) {
-      throw this.#statusOf(error)
+      throw error instanceof StatusError ? error : this.#statusOf(error)
     } finally {
       this.#exchanges--
     }
@@ -126,5 +126,6 @@ export class BrowserLogin {
 }
 
 function tokensIn(response: oauth.TokenEndpointResponse): ExchangedTokens {
-  return { token: response.id_token ?? '', refreshToken: response.refresh_token ?? '' }
+  if (response.id_token === undefined) throw tokenRefusal('the issuer sent no ID token')
+  return { token: response.id_token, refreshToken: response.refresh_token ?? '' }
 }

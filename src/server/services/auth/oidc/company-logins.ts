@@ -4,6 +4,7 @@
  * cannot outlast their token.
  */
 
+import { setMaxListeners } from 'node:events'
 import { ROOT_USER, type AuthStore } from '../../../../auth/auth-store.ts'
 import type { Identity } from '../../../../auth/identity.ts'
 import type { IssuerSettings } from '../../../../config/oidc-issuers.ts'
@@ -51,6 +52,8 @@ export class CompanyLogins {
   constructor(settings: readonly IssuerSettings[], parts: CompanyLoginParts) {
     this.browserIssuers = settings.filter(({ clientId }) => clientId).map(({ url }) => url)
     this.#parts = parts
+    // Every request to an issuer listens to this signal.
+    setMaxListeners(0, this.#stopping.signal)
     const ports = { ...parts, stopped: this.#stopping.signal, onKeysChanged: () => this.#forget() }
     this.#issuers = import('./issuer.ts').then(({ Issuer }) =>
       settings.map((one) => new Issuer(one, ports)),
