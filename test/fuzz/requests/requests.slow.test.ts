@@ -28,8 +28,10 @@ it('draws from all RPCs, and each of etcd has a JSON path except RangeStream', a
 it('leaves a member healthy after any requests', async () => {
   const census = await checkRequests({ seed: TEST_SEED, batches: 20 * TEST_FACTOR, batchSize: 250 })
   // The requests reach deep. A few methods, such as Proclaim, succeed only after a rare run of
-  // calls.
-  const neverSucceeded = [...RPCS.keys()].filter((path) => !census.has(path))
+  // calls. Those of the Login service need an issuer or a password.
+  const neverSucceeded = [...RPCS.keys()].filter(
+    (path) => !census.has(path) && !path.startsWith('/loginpb.'),
+  )
   expect(neverSucceeded.length, neverSucceeded.join()).toBeLessThanOrEqual(7)
 })
 
