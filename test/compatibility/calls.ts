@@ -14,10 +14,10 @@ import { linesOf, Member } from './member.ts'
 
 /**
  * The calls that wait for other clients, that would stop the member from serving the next call, or
- * whose results depend on the clock or the disk. The comparisons with etcd cover them.
+ * whose results depend on the clock, the disk or an issuer. Other tests cover them.
  */
 const LEFT_OUT =
-  /\/(Lock|Campaign|Proclaim|Observe|Watch|Await\w+|Member(Add|Remove|Update)|AuthEnable|Alarm|Downgrade|Snapshot|Hash|Status)$|^\/(standby|clients)pb/
+  /\/(Lock|Campaign|Proclaim|Observe|Watch|Await\w+|Member(Add|Remove|Update)|AuthEnable|Alarm|Downgrade|Snapshot|Hash|Status)$|^\/(standby|clients|login)pb/
 /** The fields that differ from run to run. */
 const VARYING = /^(TTL|done|total|clientURLs|time_ms|\w+_time_ms)$/
 
