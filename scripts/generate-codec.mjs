@@ -399,6 +399,11 @@ function assignCode(field, value) {
 
 // Sizes.
 
+/** A field that is named `message` would hide a parameter of that name. */
+function parameterFor(fields) {
+  return fields.some(({ name }) => name === 'message') ? 'input' : 'message'
+}
+
 function sizeCode(message, fields) {
   const name = typeName(message)
   if (fields.length === 0) {
@@ -419,8 +424,8 @@ function sizeCode(message, fields) {
     }
     return `if (${key} !== undefined) {\nfor (const value of ${key}) size += ${sizeOfField(field, 'value')}\n}`
   })
-  return `export function sizeOf${name}(message: ${name}Input): number {
-    const { ${groups.map(([key]) => key).join(', ')} } = message
+  return `export function sizeOf${name}(${parameterFor(fields)}: ${name}Input): number {
+    const { ${groups.map(([key]) => key).join(', ')} } = ${parameterFor(fields)}
     let size = 0
     ${parts.join('\n')}
     return size
@@ -491,8 +496,8 @@ function writeCode(message, fields) {
       }
     }`
   })
-  return `export function write${name}(buffer: Buffer, end: number, message: ${name}Input): number {
-    const { ${groups.map(([key]) => key).join(', ')} } = message
+  return `export function write${name}(buffer: Buffer, end: number, ${parameterFor(fields)}: ${name}Input): number {
+    const { ${groups.map(([key]) => key).join(', ')} } = ${parameterFor(fields)}
     let pos = end
     ${parts.join('\n')}
     return pos

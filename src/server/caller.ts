@@ -11,7 +11,14 @@ import { STATUS, StatusError } from '../rpc/status.ts'
 export interface Caller extends Partial<
   Pick<
     CallContext,
-    'peerAddress' | 'remainingMs' | 'reserve' | 'hasReserved' | 'copies' | 'input' | 'account'
+    | 'metadata'
+    | 'peerAddress'
+    | 'remainingMs'
+    | 'reserve'
+    | 'hasReserved'
+    | 'copies'
+    | 'input'
+    | 'account'
   >
 > {
   readonly identity: Identity

@@ -3,6 +3,7 @@
  * error by its text and others by its code, so both match etcd exactly.
  */
 
+import { MESSAGE_HEADER, MESSAGE_MAX } from '../base/write-message.ts'
 import type { RecordReader } from '../mvcc/record-reader.ts'
 import { STATUS, StatusError, type StatusCode } from '../rpc/status.ts'
 
@@ -15,6 +16,10 @@ const TABLE = {
   'duplicate-key': [STATUS.INVALID_ARGUMENT, 'etcdserver: duplicate key given in txn request'],
   'invalid-sort-option': [STATUS.INVALID_ARGUMENT, 'etcdserver: invalid sort option'],
   'invalid-client-api-version': [STATUS.INVALID_ARGUMENT, 'etcdserver: invalid client api version'],
+  'invalid-message': [
+    STATUS.INVALID_ARGUMENT,
+    `the metadata ${MESSAGE_HEADER} must be percent-encoded UTF-8 of at most ${MESSAGE_MAX} characters`,
+  ],
   compacted: [STATUS.OUT_OF_RANGE, 'etcdserver: mvcc: required revision has been compacted'],
   future: [STATUS.OUT_OF_RANGE, 'etcdserver: mvcc: required revision is a future revision'],
   'no-space': [STATUS.RESOURCE_EXHAUSTED, 'etcdserver: mvcc: database space exceeded'],

@@ -4,7 +4,7 @@ import { excerptOf, type Excerpt } from '../../src/console/page/keys/excerpt.ts'
 
 function excerpt(value: Bytes, offset = 0, end = value.length): Excerpt {
   const part = toBase64(value.slice(offset, end) as Bytes)
-  const facts = { revision: 1, isLeased: false, time: null, user: '' }
+  const facts = { revision: 1, isLeased: false, time: null, user: '', message: '' }
   return excerptOf({ excerpt: part, offset, size: value.length, ...facts })
 }
 

@@ -38,6 +38,15 @@ export const HistoryService = {
   },
 } as const
 
+/** Paths of historypb.Stamps, with the codecs of a server and of a client. */
+export const StampsService = {
+  list: {
+    path: '/historypb.Stamps/List',
+    codec: { decode: decodeStampsRequest, encode: encodeStampsResponse },
+    client: { encode: encodeStampsRequest, decode: decodeStampsResponse },
+  },
+} as const
+
 export interface RevisionAtRequest {
   readonly timeMs: number
 }
@@ -100,6 +109,7 @@ export interface RevisionAtResponse {
   readonly earliestRevision: number
   readonly latestRevision: number
   readonly knownTimeMs: number
+  readonly storesMessages: boolean
 }
 
 export interface RevisionAtResponseInput {
@@ -108,6 +118,7 @@ export interface RevisionAtResponseInput {
   earliestRevision?: number | undefined
   latestRevision?: number | undefined
   knownTimeMs?: number | undefined
+  storesMessages?: boolean | undefined
 }
 
 export function readRevisionAtResponse(reader: Reader): RevisionAtResponse {
@@ -116,6 +127,7 @@ export function readRevisionAtResponse(reader: Reader): RevisionAtResponse {
   let earliestRevision = 0
   let latestRevision = 0
   let knownTimeMs = 0
+  let storesMessages = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -137,15 +149,18 @@ export function readRevisionAtResponse(reader: Reader): RevisionAtResponse {
       case 0x28:
         knownTimeMs = reader.int64()
         break
+      case 0x30:
+        storesMessages = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { header, result, earliestRevision, latestRevision, knownTimeMs }
+  return { header, result, earliestRevision, latestRevision, knownTimeMs, storesMessages }
 }
 
 export function sizeOfRevisionAtResponse(message: RevisionAtResponseInput): number {
-  const { header, result, earliestRevision, latestRevision, knownTimeMs } = message
+  const { header, result, earliestRevision, latestRevision, knownTimeMs, storesMessages } = message
   let size = 0
   if (header !== undefined) {
     size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
@@ -162,6 +177,9 @@ export function sizeOfRevisionAtResponse(message: RevisionAtResponseInput): numb
   if (knownTimeMs !== undefined && knownTimeMs !== 0) {
     size += 1 + sizeOfInt(knownTimeMs)
   }
+  if (storesMessages === true) {
+    size += 1 + 1
+  }
   return size
 }
 
@@ -170,8 +188,12 @@ export function writeRevisionAtResponse(
   end: number,
   message: RevisionAtResponseInput,
 ): number {
-  const { header, result, earliestRevision, latestRevision, knownTimeMs } = message
+  const { header, result, earliestRevision, latestRevision, knownTimeMs, storesMessages } = message
   let pos = end
+  if (storesMessages === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x30
+  }
   if (knownTimeMs !== undefined && knownTimeMs !== 0) {
     pos = writeInt(buffer, pos, knownTimeMs)
     buffer[--pos] = 0x28
@@ -474,6 +496,7 @@ export interface Change {
   readonly origin: Change_Origin
   readonly timeMs: number
   readonly user: string
+  readonly message: string
 }
 
 export interface ChangeInput {
@@ -486,6 +509,7 @@ export interface ChangeInput {
   origin?: Change_Origin | undefined
   timeMs?: number | undefined
   user?: string | undefined
+  message?: string | undefined
 }
 
 export function readChange(reader: Reader): Change {
@@ -498,6 +522,7 @@ export function readChange(reader: Reader): Change {
   let origin: Change_Origin = 0
   let timeMs = 0
   let user = ''
+  let message = ''
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -534,15 +559,19 @@ export function readChange(reader: Reader): Change {
       case 0x4a:
         user = reader.string()
         break
+      case 0x52:
+        message = reader.string()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { key, revision, subRevision, version, value, previous, origin, timeMs, user }
+  return { key, revision, subRevision, version, value, previous, origin, timeMs, user, message }
 }
 
-export function sizeOfChange(message: ChangeInput): number {
-  const { key, revision, subRevision, version, value, previous, origin, timeMs, user } = message
+export function sizeOfChange(input: ChangeInput): number {
+  const { key, revision, subRevision, version, value, previous, origin, timeMs, user, message } =
+    input
   let size = 0
   if (key !== undefined && key.length !== 0) {
     size += 1 + sizeOfDelimited(key.length)
@@ -571,12 +600,20 @@ export function sizeOfChange(message: ChangeInput): number {
   if (user !== undefined && user.length !== 0) {
     size += 1 + sizeOfString(user)
   }
+  if (message !== undefined && message.length !== 0) {
+    size += 1 + sizeOfString(message)
+  }
   return size
 }
 
-export function writeChange(buffer: Buffer, end: number, message: ChangeInput): number {
-  const { key, revision, subRevision, version, value, previous, origin, timeMs, user } = message
+export function writeChange(buffer: Buffer, end: number, input: ChangeInput): number {
+  const { key, revision, subRevision, version, value, previous, origin, timeMs, user, message } =
+    input
   let pos = end
+  if (message !== undefined && message.length !== 0) {
+    pos = writeString(buffer, pos, message)
+    buffer[--pos] = 0x52
+  }
   if (user !== undefined && user.length !== 0) {
     pos = writeString(buffer, pos, user)
     buffer[--pos] = 0x4a
@@ -718,5 +755,269 @@ export function encodeValue(message: ValueInput): Uint8Array {
   return finish(buffer, writeValue(buffer, size, message))
 }
 
+export interface StampsRequest {
+  readonly firstRevision: number
+  readonly lastRevision: number
+}
+
+export interface StampsRequestInput {
+  firstRevision?: number | undefined
+  lastRevision?: number | undefined
+}
+
+export function readStampsRequest(reader: Reader): StampsRequest {
+  let firstRevision = 0
+  let lastRevision = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        firstRevision = reader.int64()
+        break
+      case 0x10:
+        lastRevision = reader.int64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { firstRevision, lastRevision }
+}
+
+export function sizeOfStampsRequest(message: StampsRequestInput): number {
+  const { firstRevision, lastRevision } = message
+  let size = 0
+  if (firstRevision !== undefined && firstRevision !== 0) {
+    size += 1 + sizeOfInt(firstRevision)
+  }
+  if (lastRevision !== undefined && lastRevision !== 0) {
+    size += 1 + sizeOfInt(lastRevision)
+  }
+  return size
+}
+
+export function writeStampsRequest(
+  buffer: Buffer,
+  end: number,
+  message: StampsRequestInput,
+): number {
+  const { firstRevision, lastRevision } = message
+  let pos = end
+  if (lastRevision !== undefined && lastRevision !== 0) {
+    pos = writeInt(buffer, pos, lastRevision)
+    buffer[--pos] = 0x10
+  }
+  if (firstRevision !== undefined && firstRevision !== 0) {
+    pos = writeInt(buffer, pos, firstRevision)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeStampsRequest(bytes: Uint8Array): StampsRequest {
+  return readStampsRequest(new Reader(bytes))
+}
+
+export function encodeStampsRequest(message: StampsRequestInput): Uint8Array {
+  const size = sizeOfStampsRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeStampsRequest(buffer, size, message))
+}
+
+export interface StampsResponse {
+  readonly stamps: readonly Stamp[]
+  readonly more: boolean
+}
+
+export interface StampsResponseInput {
+  stamps?: readonly StampInput[] | undefined
+  more?: boolean | undefined
+}
+
+export function readStampsResponse(reader: Reader): StampsResponse {
+  const stamps: Stamp[] = []
+  let more = false
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a: {
+        const outer = reader.enter()
+        stamps.push(readStamp(reader))
+        reader.leave(outer)
+        break
+      }
+      case 0x10:
+        more = reader.bool()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { stamps, more }
+}
+
+export function sizeOfStampsResponse(message: StampsResponseInput): number {
+  const { stamps, more } = message
+  let size = 0
+  if (stamps !== undefined) {
+    for (const value of stamps) size += 1 + sizeOfDelimited(sizeOfStamp(value))
+  }
+  if (more === true) {
+    size += 1 + 1
+  }
+  return size
+}
+
+export function writeStampsResponse(
+  buffer: Buffer,
+  end: number,
+  message: StampsResponseInput,
+): number {
+  const { stamps, more } = message
+  let pos = end
+  if (more === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x10
+  }
+  if (stamps !== undefined) {
+    for (let i = stamps.length - 1; i >= 0; i--) {
+      const value = stamps[i]!
+      {
+        const start = writeStamp(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x0a
+      }
+    }
+  }
+  return pos
+}
+
+export function decodeStampsResponse(bytes: Uint8Array): StampsResponse {
+  return readStampsResponse(new Reader(bytes))
+}
+
+export function encodeStampsResponse(message: StampsResponseInput): Uint8Array {
+  const size = sizeOfStampsResponse(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeStampsResponse(buffer, size, message))
+}
+
+export interface Stamp {
+  readonly firstRevision: number
+  readonly lastRevision: number
+  readonly origin: Change_Origin
+  readonly timeMs: number
+  readonly user: string
+  readonly message: string
+}
+
+export interface StampInput {
+  firstRevision?: number | undefined
+  lastRevision?: number | undefined
+  origin?: Change_Origin | undefined
+  timeMs?: number | undefined
+  user?: string | undefined
+  message?: string | undefined
+}
+
+export function readStamp(reader: Reader): Stamp {
+  let firstRevision = 0
+  let lastRevision = 0
+  let origin: Change_Origin = 0
+  let timeMs = 0
+  let user = ''
+  let message = ''
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        firstRevision = reader.int64()
+        break
+      case 0x10:
+        lastRevision = reader.int64()
+        break
+      case 0x18:
+        origin = reader.int32()
+        break
+      case 0x20:
+        timeMs = reader.int64()
+        break
+      case 0x2a:
+        user = reader.string()
+        break
+      case 0x32:
+        message = reader.string()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { firstRevision, lastRevision, origin, timeMs, user, message }
+}
+
+export function sizeOfStamp(input: StampInput): number {
+  const { firstRevision, lastRevision, origin, timeMs, user, message } = input
+  let size = 0
+  if (firstRevision !== undefined && firstRevision !== 0) {
+    size += 1 + sizeOfInt(firstRevision)
+  }
+  if (lastRevision !== undefined && lastRevision !== 0) {
+    size += 1 + sizeOfInt(lastRevision)
+  }
+  if (origin !== undefined && origin !== 0) {
+    size += 1 + sizeOfInt(origin)
+  }
+  if (timeMs !== undefined && timeMs !== 0) {
+    size += 1 + sizeOfInt(timeMs)
+  }
+  if (user !== undefined && user.length !== 0) {
+    size += 1 + sizeOfString(user)
+  }
+  if (message !== undefined && message.length !== 0) {
+    size += 1 + sizeOfString(message)
+  }
+  return size
+}
+
+export function writeStamp(buffer: Buffer, end: number, input: StampInput): number {
+  const { firstRevision, lastRevision, origin, timeMs, user, message } = input
+  let pos = end
+  if (message !== undefined && message.length !== 0) {
+    pos = writeString(buffer, pos, message)
+    buffer[--pos] = 0x32
+  }
+  if (user !== undefined && user.length !== 0) {
+    pos = writeString(buffer, pos, user)
+    buffer[--pos] = 0x2a
+  }
+  if (timeMs !== undefined && timeMs !== 0) {
+    pos = writeInt(buffer, pos, timeMs)
+    buffer[--pos] = 0x20
+  }
+  if (origin !== undefined && origin !== 0) {
+    pos = writeInt(buffer, pos, origin)
+    buffer[--pos] = 0x18
+  }
+  if (lastRevision !== undefined && lastRevision !== 0) {
+    pos = writeInt(buffer, pos, lastRevision)
+    buffer[--pos] = 0x10
+  }
+  if (firstRevision !== undefined && firstRevision !== 0) {
+    pos = writeInt(buffer, pos, firstRevision)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeStamp(bytes: Uint8Array): Stamp {
+  return readStamp(new Reader(bytes))
+}
+
+export function encodeStamp(message: StampInput): Uint8Array {
+  const size = sizeOfStamp(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeStamp(buffer, size, message))
+}
+
 /** The names of the package's services. */
-export const SERVICES = ['historypb.History'] as const
+export const SERVICES = ['historypb.History', 'historypb.Stamps'] as const

@@ -434,6 +434,7 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [3, 'earliest_revision', 'int64'],
     [4, 'latest_revision', 'int64'],
     [5, 'known_time_ms', 'int64'],
+    [6, 'stores_messages', 'bool'],
   ],
   'historypb.ChangesRequest': [
     [1, 'key', 'bytes'],
@@ -460,11 +461,28 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [7, 'origin', 'historypb.Change.Origin'],
     [8, 'time_ms', 'int64'],
     [9, 'user', 'string'],
+    [10, 'message', 'string'],
   ],
   'historypb.Value': [
     [1, 'data', 'bytes'],
     [2, 'total_bytes', 'int64'],
     [3, 'lease', 'int64'],
+  ],
+  'historypb.StampsRequest': [
+    [1, 'first_revision', 'int64'],
+    [2, 'last_revision', 'int64'],
+  ],
+  'historypb.StampsResponse': [
+    [1, 'stamps', 'historypb.Stamp', 'repeated'],
+    [2, 'more', 'bool'],
+  ],
+  'historypb.Stamp': [
+    [1, 'first_revision', 'int64'],
+    [2, 'last_revision', 'int64'],
+    [3, 'origin', 'historypb.Change.Origin'],
+    [4, 'time_ms', 'int64'],
+    [5, 'user', 'string'],
+    [6, 'message', 'string'],
   ],
   'settingspb.CheckRequest': [
     [1, 'values', 'settingspb.CheckedValue', 'repeated'],
@@ -698,7 +716,10 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [5, 'record', 'standbypb.SourceRecord'],
     [6, 'ends_break', 'bool'],
   ],
-  'standbypb.WholeRevision': [[1, 'changes', 'standbypb.KeyChange', 'repeated']],
+  'standbypb.WholeRevision': [
+    [1, 'changes', 'standbypb.KeyChange', 'repeated'],
+    [2, 'stamp', 'historypb.Stamp'],
+  ],
   'standbypb.KeyChange': [
     [1, 'kind', 'standbypb.KeyChange.Kind'],
     [2, 'key', 'bytes'],
@@ -908,6 +929,7 @@ export const METHOD_TYPES: Readonly<Record<string, readonly [string, string]>> =
   '/v3electionpb.Election/Resign': ['v3electionpb.ResignRequest', 'v3electionpb.ResignResponse'],
   '/historypb.History/RevisionAt': ['historypb.RevisionAtRequest', 'historypb.RevisionAtResponse'],
   '/historypb.History/Changes': ['historypb.ChangesRequest', 'historypb.ChangesResponse'],
+  '/historypb.Stamps/List': ['historypb.StampsRequest', 'historypb.StampsResponse'],
   '/settingspb.Settings/Check': ['settingspb.CheckRequest', 'settingspb.CheckResponse'],
   '/settingspb.Settings/AwaitSchemas': [
     'settingspb.AwaitSchemasRequest',

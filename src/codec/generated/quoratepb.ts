@@ -130,6 +130,7 @@ export interface InternalRequest {
   readonly isInternal: boolean
   readonly knownCompares: readonly KnownCompare[]
   readonly timeMs: number
+  readonly message: string
   readonly request:
     | { readonly case: 'put'; readonly value: PutRequest }
     | { readonly case: 'deleteRange'; readonly value: DeleteRangeRequest }
@@ -165,6 +166,7 @@ export interface InternalRequestInput {
   isInternal?: boolean | undefined
   knownCompares?: readonly KnownCompareInput[] | undefined
   timeMs?: number | undefined
+  message?: string | undefined
   request?:
     | { readonly case: 'put'; readonly value: PutRequestInput }
     | { readonly case: 'deleteRange'; readonly value: DeleteRangeRequestInput }
@@ -203,6 +205,7 @@ export function readInternalRequest(reader: Reader): InternalRequest {
   let isInternal = false
   const knownCompares: KnownCompare[] = []
   let timeMs = 0
+  let message = ''
   let request: InternalRequest['request']
   while (reader.pos < reader.end) {
     const tag = reader.tag()
@@ -230,6 +233,9 @@ export function readInternalRequest(reader: Reader): InternalRequest {
       }
       case 0x38:
         timeMs = reader.uint64()
+        break
+      case 0x42:
+        message = reader.string()
         break
       case 0x52: {
         const outer = reader.enter()
@@ -376,10 +382,20 @@ export function readInternalRequest(reader: Reader): InternalRequest {
         reader.skip(tag)
     }
   }
-  return { requestId, proposer, username, authRevision, isInternal, knownCompares, timeMs, request }
+  return {
+    requestId,
+    proposer,
+    username,
+    authRevision,
+    isInternal,
+    knownCompares,
+    timeMs,
+    message,
+    request,
+  }
 }
 
-export function sizeOfInternalRequest(message: InternalRequestInput): number {
+export function sizeOfInternalRequest(input: InternalRequestInput): number {
   const {
     requestId,
     proposer,
@@ -388,8 +404,9 @@ export function sizeOfInternalRequest(message: InternalRequestInput): number {
     isInternal,
     knownCompares,
     timeMs,
+    message,
     request,
-  } = message
+  } = input
   let size = 0
   if (requestId !== undefined && requestId !== 0) {
     size += 1 + sizeOfInt(requestId)
@@ -411,6 +428,9 @@ export function sizeOfInternalRequest(message: InternalRequestInput): number {
   }
   if (timeMs !== undefined && timeMs !== 0) {
     size += 1 + sizeOfInt(timeMs)
+  }
+  if (message !== undefined && message.length !== 0) {
+    size += 1 + sizeOfString(message)
   }
   switch (request?.case) {
     case 'put':
@@ -489,7 +509,7 @@ export function sizeOfInternalRequest(message: InternalRequestInput): number {
 export function writeInternalRequest(
   buffer: Buffer,
   end: number,
-  message: InternalRequestInput,
+  input: InternalRequestInput,
 ): number {
   const {
     requestId,
@@ -499,8 +519,9 @@ export function writeInternalRequest(
     isInternal,
     knownCompares,
     timeMs,
+    message,
     request,
-  } = message
+  } = input
   let pos = end
   switch (request?.case) {
     case 'put':
@@ -681,6 +702,10 @@ export function writeInternalRequest(
         buffer[--pos] = 0x82
       }
       break
+  }
+  if (message !== undefined && message.length !== 0) {
+    pos = writeString(buffer, pos, message)
+    buffer[--pos] = 0x42
   }
   if (timeMs !== undefined && timeMs !== 0) {
     pos = writeInt(buffer, pos, timeMs)

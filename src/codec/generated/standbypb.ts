@@ -24,6 +24,7 @@ import {
   sizeOfPermission,
   writePermission,
 } from './authpb.ts'
+import { type Stamp, type StampInput, readStamp, sizeOfStamp, writeStamp } from './historypb.ts'
 
 /** Paths of standbypb.Standby, with the codecs of a server and of a client. */
 export const StandbyService = {
@@ -1100,14 +1101,17 @@ export function encodeAppendRequest(message: AppendRequestInput): Uint8Array {
 
 export interface WholeRevision {
   readonly changes: readonly KeyChange[]
+  readonly stamp: Stamp | undefined
 }
 
 export interface WholeRevisionInput {
   changes?: readonly KeyChangeInput[] | undefined
+  stamp?: StampInput | undefined
 }
 
 export function readWholeRevision(reader: Reader): WholeRevision {
   const changes: KeyChange[] = []
+  let stamp: Stamp | undefined
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1117,18 +1121,27 @@ export function readWholeRevision(reader: Reader): WholeRevision {
         reader.leave(outer)
         break
       }
+      case 0x12: {
+        const outer = reader.enter()
+        stamp = readStamp(reader)
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
   }
-  return { changes }
+  return { changes, stamp }
 }
 
 export function sizeOfWholeRevision(message: WholeRevisionInput): number {
-  const { changes } = message
+  const { changes, stamp } = message
   let size = 0
   if (changes !== undefined) {
     for (const value of changes) size += 1 + sizeOfDelimited(sizeOfKeyChange(value))
+  }
+  if (stamp !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfStamp(stamp))
   }
   return size
 }
@@ -1138,8 +1151,15 @@ export function writeWholeRevision(
   end: number,
   message: WholeRevisionInput,
 ): number {
-  const { changes } = message
+  const { changes, stamp } = message
   let pos = end
+  if (stamp !== undefined) {
+    {
+      const start = writeStamp(buffer, pos, stamp)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x12
+    }
+  }
   if (changes !== undefined) {
     for (let i = changes.length - 1; i >= 0; i--) {
       const value = changes[i]!

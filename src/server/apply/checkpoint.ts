@@ -61,7 +61,7 @@ export interface Checkpoint {
   readonly wasStandby?: boolean
   /** Absent without --backup-to. */
   readonly places?: readonly KnownRepository[]
-  /** The times of the revisions. Only a snapshot carries them; a member saves its own in files. */
+  /** The revisions' stamps, in a snapshot or after a restore. A member saves its own in files. */
   readonly stamps?: readonly StampBlock[]
 }
 

@@ -1,13 +1,23 @@
 /**
- * The time and the user of each revision, taken from the entry that made it. Stamps only describe
- * the state: no outcome and no hash depends on them, so a member may lack some.
+ * The time, the user and the message of each revision, taken from the entry that made it. Stamps
+ * only describe the state: no outcome and no hash depends on them, so a member may lack some.
  *
  * Invariant: blocks and runs ascend without overlap, and the open runs follow the sealed blocks.
  */
 
+import { assert } from '../../base/assert.ts'
 import type { InternalRequest } from '../../codec/generated/quoratepb.ts'
-import { blockOf, EXPIRY, runsOf, UNSTAMPED } from './stamp-block.ts'
+import type { StandbyChange } from '../../codec/generated/standbypb.ts'
+import {
+  blockOf,
+  EXPIRY,
+  messageBytesOf,
+  runsOf,
+  UNSTAMPED,
+  withoutMessages,
+} from './stamp-block.ts'
 import type { Author, StampedRevisions, StampBlock } from './stamp-block.ts'
+import { runOfWire } from './wire-stamps.ts'
 
 /** Decoding a block for a lookup takes about 20 µs. */
 const BLOCK_RUNS = 256
@@ -17,8 +27,16 @@ const BLOCK_RUNS = 256
  * would hold all later times in the future.
  */
 export const CLOCK_TOLERANCE_MS = 10_000
+/**
+ * Limits the messages in all sealed blocks. Beyond it, the oldest blocks lose their messages, and
+ * keep their times and users.
+ */
+export const MESSAGE_BYTES_MAX = 4 * 1024 * 1024
 
 export class RevisionStamps {
+  /** The messages up to this revision were dropped to stay within the limit. */
+  droppedUntil = 0
+  #messageBytes = 0
   #sealed: StampBlock[] = []
   #open: StampedRevisions[] = []
   #newest: StampedRevisions | undefined
@@ -31,11 +49,19 @@ export class RevisionStamps {
 
   /** Stamps the revisions that an entry made: those after `before`, up to `after`. */
   onEntry(proposed: InternalRequest, before: number, after: number): void {
-    const { timeMs } = proposed
-    if (timeMs <= 0 || timeMs > Number.MAX_SAFE_INTEGER) return
+    const { timeMs, request, message } = proposed
+    if (!isTime(timeMs)) return
+    if (request?.case === 'standby' && after > before) this.#copyAppended(request.value, before)
     // Any entry shows that the earlier revisions existed by its time.
     this.#extend(before, timeMs, UNSTAMPED)
-    if (after > before) this.#extend(after, timeMs, authorOf(proposed))
+    if (after > before) this.#extend(after, timeMs, authorOf(proposed), message)
+  }
+
+  /** Appends a run from a backup or a standby's source, without the revisions that have a stamp. */
+  copy({ first, last, timeMs, author, message }: StampedRevisions): void {
+    if (!isTime(timeMs)) return
+    this.#extend(first - 1, timeMs, UNSTAMPED)
+    this.#extend(last, timeMs, author, message)
   }
 
   get(revision: number): Readonly<StampedRevisions> | undefined {
@@ -57,15 +83,39 @@ export class RevisionStamps {
     return typeof author === 'string' ? author : ''
   }
 
+  messageOf(revision: number): string {
+    return this.get(revision)?.message ?? ''
+  }
+
+  /** Returns up to `max` runs that have revisions from `first` to `last`, oldest first. */
+  list(first: number, last: number, max: number): Readonly<StampedRevisions>[] {
+    const found: StampedRevisions[] = []
+    const start = firstReaching(this.#sealed, first, ([, end]) => end)
+    for (let at = start; at <= this.#sealed.length && found.length < max; at++) {
+      const block = this.#sealed[at]
+      if (block !== undefined && block[0] > last) break
+      const runs = block === undefined ? this.#open : this.#runsOf(block)
+      found.push(...runs.filter((run) => run.last >= first && run.first <= last))
+    }
+    return found.slice(0, max)
+  }
+
   /** Returns all stamps, oldest first. Later entries do not change the result. */
   blocks(): StampBlock[] {
     return this.#open.length === 0 ? [...this.#sealed] : [...this.#sealed, blockOf(this.#open)]
   }
 
+  /** Like `blocks`, without the revisions after `revision`. */
+  blocksUpTo(revision: number): StampBlock[] {
+    const earlier = new RevisionStamps()
+    earlier.adopt(this.blocks(), revision)
+    return earlier.blocks()
+  }
+
   /** Drops the blocks that end before `revision`. */
   compact(revision: number): void {
     const kept = firstReaching(this.#sealed, revision, ([, last]) => last)
-    this.#sealed.splice(0, kept)
+    for (const block of this.#sealed.splice(0, kept)) this.#messageBytes -= messageBytesOf(block)
   }
 
   /**
@@ -86,30 +136,61 @@ export class RevisionStamps {
       .map((run) => ({ ...run, last: Math.min(run.last, revision) }))
     this.#newest = this.#open.at(-1)
     if (this.#newest === undefined) this.#sealed = []
+    this.#messageBytes = this.#sealed.reduce((sum, block) => sum + messageBytesOf(block), 0)
+    this.droppedUntil = 0
+    this.#dropOldMessages()
   }
 
-  #extend(last: number, proposedMs: number, author: Author): void {
+  #copyAppended({ request }: StandbyChange, before: number): void {
+    if (request?.case !== 'append') return
+    for (const [at, { stamp }] of request.value.revisions.entries()) {
+      const revision = before + 1 + at
+      if (stamp !== undefined) this.copy({ ...runOfWire(stamp), first: revision, last: revision })
+    }
+  }
+
+  #extend(last: number, proposedMs: number, author: Author, message = ''): void {
     const newest = this.#newest
     const first = this.lastRevision + 1
     if (last < first) return
     const behindMs = (newest?.timeMs ?? 0) - proposedMs
     const timeMs = proposedMs + (behindMs > 0 && behindMs <= CLOCK_TOLERANCE_MS ? behindMs : 0)
-    if (newest?.timeMs === timeMs && newest.author === author) {
+    if (newest?.timeMs === timeMs && newest.author === author && newest.message === message) {
       newest.last = last
       return
     }
-    if (this.#open.length >= BLOCK_RUNS) {
-      this.#sealed.push(blockOf(this.#open))
-      this.#open = []
-    }
-    this.#newest = { first, last, timeMs, author }
+    if (this.#open.length >= BLOCK_RUNS) this.#seal()
+    this.#newest = { first, last, timeMs, author, message }
     this.#open.push(this.#newest)
+  }
+
+  #seal(): void {
+    const block = blockOf(this.#open)
+    this.#sealed.push(block)
+    this.#open = []
+    this.#messageBytes += messageBytesOf(block)
+    this.#dropOldMessages()
+  }
+
+  #dropOldMessages(): void {
+    let at = firstReaching(this.#sealed, this.droppedUntil + 1, ([, last]) => last)
+    for (; this.#messageBytes > MESSAGE_BYTES_MAX; at++) {
+      const block = this.#sealed[at]
+      assert(block !== undefined, 'the counted messages are in the sealed blocks')
+      this.#messageBytes -= messageBytesOf(block)
+      this.#sealed[at] = withoutMessages(block)
+      this.droppedUntil = block[1]
+    }
   }
 
   #runsOf(block: StampBlock): readonly StampedRevisions[] {
     if (this.#decoded?.block !== block) this.#decoded = { block, runs: runsOf(block) }
     return this.#decoded.runs
   }
+}
+
+function isTime(timeMs: number): boolean {
+  return timeMs > 0 && timeMs <= Number.MAX_SAFE_INTEGER
 }
 
 function authorOf({ request, username }: InternalRequest): Author {

@@ -8,6 +8,7 @@
 
 import { NumberMap } from '../../base/number-map.ts'
 import type { Clock, Random } from '../../base/ports.ts'
+import { MESSAGE_HEADER, messageIn } from '../../base/write-message.ts'
 import type { ProposeResult } from '../../raft/proposals.ts'
 import type { EntryType, MemberId } from '../../raft/types.ts'
 import {
@@ -41,7 +42,7 @@ import { failStop } from '../../base/assert.ts'
 
 /**
  * Our envelope is larger than etcd's by the proposer's ID. The size limit is etcd's, so these bytes
- * do not count, and neither do the time and precomputed compares.
+ * do not count, and neither do the time, the message and precomputed compares.
  */
 const ENVELOPE_SURPLUS_BYTES = 11
 
@@ -104,6 +105,7 @@ interface Forwarded {
 const STOPPED = { ok: false, error: 'stopped' } as const
 const ABANDONED = { ok: false, error: 'deadline-exceeded' } as const
 const TOO_LARGE = { ok: false, error: 'request-too-large' } as const
+const INVALID_MESSAGE = { ok: false, error: 'invalid-message' } as const
 
 const INVALID_TOKEN = { ok: false, error: 'invalid-auth-token' } as const
 
@@ -188,6 +190,8 @@ export class Proposer {
     if (lane === 'client' && caller.cancelled) return listener.onOutcome(ABANDONED)
     const { identity } = caller
     if (identity.type === 'invalid-token') return listener.onOutcome(INVALID_TOKEN)
+    const message = messageIn(caller.metadata?.(MESSAGE_HEADER))
+    if (message === undefined) return listener.onOutcome(INVALID_MESSAGE)
     const requestId = this.#nextRequestId++
     const { memberId: proposer } = this.#options
     const credentials = credentialsOf(identity)
@@ -198,10 +202,12 @@ export class Proposer {
       requestId,
       request,
       knownCompares,
+      message,
       ...credentials,
     })
-    const knownBytes = knownCompares ? encodeInternalRequest({ knownCompares }).length : 0
-    const bytes = data.length - knownBytes - (1 + sizeOfInt(timeMs)) - ENVELOPE_SURPLUS_BYTES
+    const extraBytes =
+      knownCompares || message ? encodeInternalRequest({ knownCompares, message }).length : 0
+    const bytes = data.length - extraBytes - (1 + sizeOfInt(timeMs)) - ENVELOPE_SURPLUS_BYTES
     // A source's revision is a little larger than the request that wrote it. gRPC's limit applies.
     if (lane === 'client' && bytes > this.#options.maxRequestBytes && request.case !== 'standby') {
       return listener.onOutcome(TOO_LARGE)

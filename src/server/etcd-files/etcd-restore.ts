@@ -28,6 +28,7 @@ import {
   withStandby,
 } from '../apply/checkpoint.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
+import type { StampBlock } from '../apply/stamp-block.ts'
 import type { StandbyState } from '../apply/standby.ts'
 import { EtcdStateError, readEtcdState, type AddHistory, type EtcdState } from './etcd-state.ts'
 import { hashProblemInThread, THREADED_HASH_BYTES } from './hash-check.ts'
@@ -68,6 +69,8 @@ export interface RestoreOptions {
   readonly refusesFence?: boolean
   /** Creates a standby of this cluster. */
   readonly standbyOf?: Pick<StandbyState, 'source' | 'record'>
+  /** The stamps of the file's revisions, which etcd's format has no place for. */
+  readonly stamps?: readonly StampBlock[]
 }
 
 export type Restored =
@@ -126,7 +129,7 @@ async function restoreDatabase(
       const state = await readEtcdState(database, add)
       const problem = await hashing
       if (problem !== undefined) throw new EtcdStateError(problem)
-      return state
+      return options.stamps ? { ...state, stamps: options.stamps } : state
     }
     return await restoreHistory(read, { ...options, identityOf: () => options.identity }, logger)
   } catch (error) {

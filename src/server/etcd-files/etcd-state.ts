@@ -19,7 +19,7 @@ import { readAuth } from './etcd-auth.ts'
 
 type Kept = 'revision' | 'compactedRevision' | 'finishedCompactRevision' | 'alarms' | 'auth'
 
-export interface EtcdState extends Pick<Checkpoint, Kept> {
+export interface EtcdState extends Pick<Checkpoint, Kept | 'stamps'> {
   /** These have no grant index, since no log contains their grants. */
   readonly leases: readonly Omit<LeaseState, 'grantIndex'>[]
   /** The last log entry that the database contains. */

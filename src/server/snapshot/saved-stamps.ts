@@ -39,6 +39,8 @@ export class StampSaver {
   readonly #logger: Logger
   /** The last revision that this process has saved in each file. */
   readonly #savedUntil = new Map<number, number>()
+  /** The files have no messages up to this revision. */
+  #droppedUntil = 0
 
   constructor(stamps: RevisionStamps, files: StampFiles, logger: Logger) {
     this.#stamps = stamps
@@ -48,20 +50,26 @@ export class StampSaver {
 
   /** Never rejects. After a failure, the next call writes what is missing. */
   async save(): Promise<void> {
+    const { droppedUntil } = this.#stamps
     try {
-      await this.#save(byFile(this.#stamps.blocks()))
+      await this.#save(byFile(this.#stamps.blocks()), droppedUntil)
+      this.#droppedUntil = droppedUntil
     } catch (error) {
       this.#logger.warn('cannot save the times of revisions', { error: reasonOf(error) })
     }
   }
 
-  async #save(wanted: ReadonlyMap<number, readonly StampBlock[]>): Promise<void> {
+  async #save(
+    wanted: ReadonlyMap<number, readonly StampBlock[]>,
+    droppedUntil: number,
+  ): Promise<void> {
     const stored = new Set(await this.#files.list())
     for (const [number, blocks] of wanted) {
       const last = blocks.at(-1)?.[1] ?? 0
       // Files are written in order, so one that has a successor is complete.
       const isCurrent = stored.has(number + 1) || this.#savedUntil.get(number) === last
-      if (stored.has(number) && isCurrent) continue
+      const hasShrunk = blocks.some(([, end]) => end > this.#droppedUntil && end <= droppedUntil)
+      if (stored.has(number) && isCurrent && !hasShrunk) continue
       await this.#files.write(number, encodeBlocks(blocks))
       this.#savedUntil.set(number, last)
     }

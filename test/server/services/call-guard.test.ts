@@ -150,6 +150,7 @@ describe('a member in quarantine', () => {
     ['/etcdserverpb.Lease/LeaseTimeToLive', true],
     ['/v3lockpb.Lock/Lock', true],
     ['/historypb.History/Changes', true],
+    ['/historypb.Stamps/List', false],
     ['/usagepb.Usage/Sizes', true],
     ['/clientspb.Clients/List', false],
     ['/v3electionpb.Election/Observe', true],

@@ -12,8 +12,14 @@ const PUT = {
 } as const
 
 /** Stamps the put that made `revision`. */
-export function stamp(stamps: RevisionStamps, revision: number, timeMs: number, user = ''): void {
-  stamps.onEntry({ ...PUT, timeMs, username: user }, revision - 1, revision)
+export function stamp(
+  stamps: RevisionStamps,
+  revision: number,
+  timeMs: number,
+  user = '',
+  message = '',
+): void {
+  stamps.onEntry({ ...PUT, timeMs, username: user, message }, revision - 1, revision)
 }
 
 /** Stamps revisions from 2 on, at these seconds after START_MS. Undefined stands for 0.2.0. */

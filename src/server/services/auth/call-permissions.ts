@@ -16,7 +16,7 @@ import type { HealthService } from '../../../codec/generated/health.ts'
 import type { LoginService } from '../../../codec/generated/loginpb.ts'
 import type { PromotionService, StandbyService } from '../../../codec/generated/standbypb.ts'
 import type { SettingsService } from '../../../codec/generated/settingspb.ts'
-import type { HistoryService } from '../../../codec/generated/historypb.ts'
+import type { HistoryService, StampsService } from '../../../codec/generated/historypb.ts'
 import type { UsageService } from '../../../codec/generated/usagepb.ts'
 import type { ElectionService } from '../../../codec/generated/v3electionpb.ts'
 import type { LockService } from '../../../codec/generated/v3lockpb.ts'
@@ -74,6 +74,7 @@ export type CallPath =
   | PathsOf<typeof LoginService>
   | PathsOf<typeof MaintenanceService>
   | PathsOf<typeof PromotionService>
+  | PathsOf<typeof StampsService>
   | PathsOf<typeof StandbyService>
   | PathsOf<typeof UsageService>
   | PathsOf<typeof WatchService>
@@ -148,6 +149,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/usagepb.Usage/AwaitQuotas': 'administrator',
   '/historypb.History/RevisionAt': 'user',
   '/historypb.History/Changes': 'keys',
+  '/historypb.Stamps/List': 'administrator',
   '/settingspb.Settings/Check': 'user',
   '/settingspb.Settings/AwaitSchemas': 'administrator',
   '/settingspb.Settings/Schemas': 'keys',

@@ -7,7 +7,7 @@ import { pastChanges } from '../../../mvcc/past-changes.ts'
 import type { Revision } from '../../../mvcc/revision.ts'
 import type { PastChange } from '../../../mvcc/store.ts'
 import type { Applier } from '../../apply/applier.ts'
-import { EXPIRY, UNSTAMPED, type StampedRevisions } from '../../apply/stamp-block.ts'
+import { stampFieldsOf, wireStampOf } from '../../apply/wire-stamps.ts'
 import type { ClientCall } from '../../caller.ts'
 import type { ClusterTime } from '../../cluster/cluster-time.ts'
 import type { ReadIndex } from '../../consensus/read-index.ts'
@@ -19,10 +19,11 @@ import { read, unary, type ServiceMethod } from '../rpc.ts'
 import { findRevision } from './revision-search.ts'
 
 const PAGE_CHANGES = 5000
-/** A page ends with the change that exceeds this many bytes of keys and values. */
+/** A page ends with the change that exceeds this many bytes of keys, values and messages. */
 const PAGE_BYTES = 1024 * 1024
 /** A page also ends once this many bytes have been read, however few of them it holds. */
 const READ_BYTES_MAX = 64 * 1024 * 1024
+const PAGE_STAMPS = 2000
 const SLICE_BYTES = 256 * 1024
 const SLICE_CHANGES = 100
 
@@ -46,6 +47,7 @@ export class HistoryService {
     return [
       unary(pb.HistoryService.revisionAt, (request) => this.#revisionAt(request)),
       read(pb.HistoryService.changes, (request, call) => this.#changes(request, call)),
+      unary(pb.StampsService.list, (request) => this.#stamps(request)),
     ]
   }
 
@@ -54,7 +56,18 @@ export class HistoryService {
     const { stamps, store } = applier
     await this.#catchUp()
     const found = findRevision(stamps, store, timeMs, time.nowMs())
-    return { header: headers.at(store.currentRevision), ...found }
+    return { header: headers.at(store.currentRevision), ...found, storesMessages: true }
+  }
+
+  /** A member that has the revisions responds alone, so a source without a leader does too. */
+  async #stamps({
+    firstRevision,
+    lastRevision,
+  }: pb.StampsRequest): Promise<pb.StampsResponseInput> {
+    const { stamps, store } = this.#ports.applier
+    if (store.currentRevision < lastRevision) await this.#catchUp()
+    const runs = stamps.list(firstRevision, lastRevision, PAGE_STAMPS + 1)
+    return { stamps: runs.slice(0, PAGE_STAMPS).map(wireStampOf), more: runs.length > PAGE_STAMPS }
   }
 
   async #changes(request: pb.ChangesRequest, call: ClientCall): Promise<pb.ChangesResponseInput> {
@@ -123,7 +136,8 @@ export class HistoryService {
     for (const change of found) {
       if (pageBytes > PAGE_BYTES || readBytes > READ_BYTES_MAX) break
       const { key, main, sub, version, previous } = change
-      pageBytes += key.length
+      const stamp = stampFieldsOf(this.#ports.applier.stamps.get(main))
+      pageBytes += key.length + stamp.message.length
       changes.push({
         key,
         revision: main,
@@ -131,7 +145,7 @@ export class HistoryService {
         version,
         value: version === 0 ? undefined : valueAt(change),
         previous: previous && valueAt(previous),
-        ...originOf(this.#ports.applier.stamps.get(main)),
+        ...stamp,
       })
       if (readBytes - yieldedBytes < SLICE_BYTES && changes.length % SLICE_CHANGES !== 0) continue
       yieldedBytes = readBytes
@@ -139,13 +153,4 @@ export class HistoryService {
     }
     return changes
   }
-}
-
-function originOf(
-  run: StampedRevisions | undefined,
-): Pick<pb.ChangeInput, 'origin' | 'timeMs' | 'user'> {
-  const { author = UNSTAMPED, timeMs } = run ?? {}
-  if (author === UNSTAMPED) return { origin: pb.Change_Origin.UNKNOWN, timeMs }
-  if (author === EXPIRY) return { origin: pb.Change_Origin.LEASE_EXPIRY, timeMs }
-  return { origin: pb.Change_Origin.REQUEST, timeMs, user: author }
 }

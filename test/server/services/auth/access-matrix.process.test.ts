@@ -130,6 +130,7 @@ const ROWS: readonly Row[] = [
   ['historypb.History/Changes', one, READ_ONE],
   ['historypb.History/Changes', all, READ_ALL],
   ['historypb.History/Changes', beyond, ROOT],
+  ['historypb.Stamps/List', {}, ROOT],
   ['usagepb.Usage/Sizes', { key: bytes('k/') }, READ_ALL],
   ['usagepb.Usage/Quotas', {}, ROOT],
   ['usagepb.Usage/AwaitQuotas', {}, ROOT],
