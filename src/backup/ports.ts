@@ -71,8 +71,14 @@ export interface PackedRevisions {
   readonly leases: readonly bigint[]
 }
 
-/** The server's own time and user of some revisions. The user is null for the expiry of a lease. */
-export type StampRun = readonly [first: number, last: number, timeMs: number, user: string | null]
+/** The server's own stamp of some revisions. The user is null for the expiry of a lease. */
+export type StampRun = readonly [
+  first: number,
+  last: number,
+  timeMs: number,
+  user: string | null,
+  message?: string,
+]
 
 export interface BackupClock {
   /** Unix milliseconds, which may jump. They label the files and never order two timelines. */

@@ -39,6 +39,26 @@ export async function* changePages(
   }
 }
 
+/** Yields the stamps of these revisions, oldest first. etcd and Quorate 0.11.0 have none. */
+export async function* stampsBetween(
+  client: EtcdClient,
+  firstRevision: number,
+  lastRevision: number,
+): AsyncGenerator<pb.Stamp, void> {
+  const { list } = client.service(pb.StampsService)
+  for (let more = true; more;) {
+    const page = await list({ firstRevision, lastRevision }).catch(unlessAbsent)
+    yield* page?.stamps ?? []
+    firstRevision = (page?.stamps.at(-1)?.lastRevision ?? lastRevision) + 1
+    more = page?.more === true
+  }
+}
+
+function unlessAbsent(error: unknown): undefined {
+  if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
+  return undefined
+}
+
 /** Explains a result other than FOUND in one sentence. */
 export function problemWith(found: pb.RevisionAtResponse, timeMs: number): string {
   const { result, earliestRevision, latestRevision, knownTimeMs } = found
@@ -59,7 +79,7 @@ export function problemWith(found: pb.RevisionAtResponse, timeMs: number): strin
   return `the revisions around ${time} have no recorded time; use ${choice}${later}`
 }
 
-function explainAbsence(error: unknown): never {
+export function explainAbsence(error: unknown): never {
   if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
   const message =
     'this server records no times of changes, because it is etcd or Quorate 0.2.0 or older; ' +

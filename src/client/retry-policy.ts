@@ -1,7 +1,7 @@
 /** Decides which failed calls are sent again. */
 
 import { STATUS } from '../rpc/status.ts'
-import { CallError, hasCode, RenewalError } from './client-call.ts'
+import { CallError, hasCode, RenewalError, type CallOptions } from './client-call.ts'
 import { DialError } from './dial-errors.ts'
 import { isRefusal } from './refusals.ts'
 
@@ -16,7 +16,7 @@ export const REPEATABLE: ReadonlySet<string> = new Set(
   })
     .flatMap(([service, methods]) => methods.map((name) => `/etcdserverpb.${service}/${name}`))
     .concat('/usagepb.Usage/Quotas', '/usagepb.Usage/AwaitQuotas', '/clientspb.Clients/List')
-    .concat('/historypb.History/RevisionAt', '/historypb.History/Changes')
+    .concat('/historypb.History/RevisionAt', '/historypb.History/Changes', '/historypb.Stamps/List')
     .concat(
       ['Check', 'AwaitSchemas', 'Schemas', 'Watchers'].map(
         (name) => `/settingspb.Settings/${name}`,
@@ -31,6 +31,7 @@ export interface CallRule {
   readonly share?: number
   /** The member answers alone, so the call must not wait for others that need a leader. */
   readonly isLocal?: boolean
+  readonly metadata?: CallOptions['metadata']
   /**
    * Whether a member without a leader must refuse at once. `hasChoice`: another server is untried.
    */

@@ -8,10 +8,14 @@ import { downloadSnapshot } from '../server/etcd-files/snapshot-download.ts'
 import type { Logger } from '../base/ports.ts'
 import { readingProgress, type ProgressPort } from '../base/progress.ts'
 import { withClient } from '../client/endpoints.ts'
-import type { ClientOptions } from '../client/etcd-client.ts'
+import type { ClientOptions, EtcdClient } from '../client/etcd-client.ts'
+import { stampsBetween } from '../client/history.ts'
 import { AlarmRequest_AlarmAction as AlarmAction } from '../codec/generated/etcdserverpb.ts'
 import { decodeSourceRecord } from '../codec/generated/standbypb.ts'
 import { NO_BYTES } from '../codec/wire.ts'
+import { RevisionStamps } from '../server/apply/revision-stamps.ts'
+import type { StampBlock } from '../server/apply/stamp-block.ts'
+import { runOfWire } from '../server/apply/wire-stamps.ts'
 import {
   restoreSnapshot,
   type Restored,
@@ -49,11 +53,19 @@ export function createStandby(from: ClientOptions, options: CreationOptions): Pr
       await client.maintenance.alarm({ action: AlarmAction.GET })
       await downloadSnapshot(client, file, progress)
       const onRead = readingProgress(progress, 'restoring')
-      const exact = { skipHashCheck: false, bumpRevision: 0 }
+      const exact = { skipHashCheck: false, bumpRevision: 0, stamps: await stampsOf(client) }
       const made = await restoreSnapshot({ ...options, ...exact, file, onRead, standbyOf }, logger)
       return made.ok
         ? made
         : { ...made, message: made.message.replace(file, "the source's snapshot") }
     }, folder)
   })
+}
+
+/** The member drops the stamps that are newer than its snapshot when it starts. */
+async function stampsOf(client: EtcdClient): Promise<StampBlock[]> {
+  const stamps = new RevisionStamps()
+  const all = stampsBetween(client, 1, Number.MAX_SAFE_INTEGER)
+  for await (const stamp of all) stamps.copy(runOfWire(stamp))
+  return stamps.blocks()
 }

@@ -7,6 +7,7 @@ import { lacksRoom } from '../client/no-room.ts'
 import { isRefusal } from '../client/refusals.ts'
 import { isTemporary } from '../client/retry-policy.ts'
 import type { FeedBatch, FeedPosition } from '../client/revision-feed.ts'
+import type { Stamp } from '../codec/generated/historypb.ts'
 import type {
   AppendRequestInput,
   PromoteRequestInput,
@@ -82,6 +83,8 @@ export interface Source extends Comparable {
   compactedRevision(known: number): Promise<number>
   /** Ends when `signal` aborts. Throws at the first outage, or a FeedBreak. */
   follow(from: FeedPosition, signal: AbortSignal): AsyncIterable<FeedBatch>
+  /** Returns the stamps of these revisions, oldest first. A source may lack some or all. */
+  stamps?(first: number, last: number): Promise<readonly Stamp[]>
   leaseIds(): Promise<readonly bigint[]>
   /** Omits leases that have ended. */
   grantedTtls(ids: Iterable<bigint>): Promise<ReadonlyMap<bigint, number>>

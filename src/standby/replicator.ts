@@ -25,6 +25,7 @@ import { usersDigest } from '../server/apply/source-users.ts'
 import { BrokenStandby, confirmEqual, differenceOfKeys } from './comparison.ts'
 import { RevisionConverter, type ConvertedRevision } from './revision-converter.ts'
 import { CallFailure, type AuthMark, type RequestLimits, type StandbyPorts } from './ports.ts'
+import { withSourceStamps } from './source-stamps.ts'
 
 /** One request takes a few milliseconds to apply, and fits under any --max-request-bytes. */
 const REQUEST_LIMITS = { changes: MANY_KEYS, bytes: 256 * 1024 }
@@ -311,10 +312,11 @@ export class Replicator {
     if (first === undefined) return
     const last = first + revisions.length - 1
     assert(revisions.at(-1)?.revision === last, 'the feed yields consecutive revisions')
+    const stamped = await withSourceStamps(revisions, this.#ports)
     while (this.revision < last) {
       const before = this.revision
       try {
-        await this.#appends.run(() => this.#writeNext(revisions, this.revision + 1 - first))
+        await this.#appends.run(() => this.#writeNext(stamped, this.revision + 1 - first))
       } catch (error) {
         if (isRefusal(error, 'standby-differs')) {
           throw new BrokenStandby(

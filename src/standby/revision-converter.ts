@@ -1,6 +1,7 @@
 /** Converts a source's revisions, slice by slice, to the changes that a standby takes. */
 
 import type { FeedChange, RevisionSlice } from '../client/revision-feed.ts'
+import type { StampInput } from '../codec/generated/historypb.ts'
 import type { KeyChangeInput } from '../codec/generated/standbypb.ts'
 import { CondensedRevision, keyChangeOf } from './condensed-revision.ts'
 import type { RequestLimits, StandbyCluster } from './ports.ts'
@@ -11,6 +12,7 @@ export interface ConvertedRevision {
   readonly changes: readonly KeyChangeInput[] | undefined
   /** The size of the source's records. Infinity for a revision that needs a request of its own. */
   readonly bytes: number
+  readonly stamp?: StampInput
 }
 
 export interface ConverterParts {

@@ -7,12 +7,14 @@ import { hasCode } from '../client/client-call.ts'
 import { withClient } from '../client/endpoints.ts'
 import type { ClientOptions, EtcdClient } from '../client/etcd-client.ts'
 import { LIFTS_FENCE } from '../client/fence.ts'
+import { stampsBetween } from '../client/history.ts'
 import { grantedTtls, listLeases } from '../client/lease-queries.ts'
 import { isRefusal } from '../client/refusals.ts'
 import { currentRevision, followRevisions } from '../client/revision-feed.ts'
 import { standbyPhaseOf } from '../client/standby-phase.ts'
 import { watchOnce } from '../client/watch.ts'
 import { AlarmRequest_AlarmAction, AlarmType } from '../codec/generated/etcdserverpb.ts'
+import type { Stamp } from '../codec/generated/historypb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { usersIn } from '../server/etcd-files/snapshot-users.ts'
 import { withTemporaryFile } from '../server/etcd-files/temporary-file.ts'
@@ -39,6 +41,11 @@ export function sourceOver(client: EtcdClient, options: ClientOptions, folder?: 
     hasOwnSource: async () => standbyPhaseOf(await client.maintenance.status({})) !== undefined,
     revision: () => currentRevision(client),
     compactedRevision: (known) => compactedRevisionOf(client, known),
+    stamps: async (first, last) => {
+      const stamps: Stamp[] = []
+      for await (const stamp of stampsBetween(client, first, last)) stamps.push(stamp)
+      return stamps
+    },
     leaseIds: () => listLeases(client),
     grantedTtls: (ids) => grantedTtls(client, ids),
     authMark: () => authMarkOf(client),

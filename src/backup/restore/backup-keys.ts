@@ -3,9 +3,10 @@
 import { rangeContains, type KeyRange } from '../../base/key-range.ts'
 import type { Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
-import { Change_Origin, type Change, type Value } from '../../codec/generated/historypb.ts'
+import type { Change, Value } from '../../codec/generated/historypb.ts'
 import { decodeKeyValue, isRevisionMark, isTombstoneRecord, keyOf } from '../../mvcc/kv.ts'
 import { decodeRevision } from '../../mvcc/revision.ts'
+import { stampFieldsOf, type StampFields } from '../../server/apply/wire-stamps.ts'
 import type { AddHistory, EtcdState } from '../../server/etcd-files/etcd-state.ts'
 import { nextTurn } from '../../server/turn.ts'
 import { kindOfBackup, MISSING, withSnapshotAt } from '../stores/backup-location.ts'
@@ -18,6 +19,7 @@ import type { Position } from '../chain/position.ts'
 import type { BackupTarget } from '../chain/restore-plan.ts'
 import type { StampRun } from '../ports.ts'
 import { openBackupStore } from '../stores/store-opening.ts'
+import { runOfLogged } from './restored-stamps.ts'
 
 export interface BackupKeysOptions
   extends BackupTarget, StoreOptions, Pick<PointSink, 'onRead' | 'warn'> {}
@@ -40,10 +42,6 @@ export interface ChangesOptions extends BackupKeysOptions {
   readonly sinceMs?: number | undefined
   readonly limit?: number | undefined
 }
-
-type Author = Pick<Change, 'timeMs' | 'user' | 'origin'>
-
-const { UNKNOWN, REQUEST, LEASE_EXPIRY } = Change_Origin
 
 /**
  * `location` is a folder, an `s3://` URL or a snapshot file. Without a revision or a time, it reads
@@ -73,7 +71,7 @@ export async function readBackupChanges(
 ): Promise<{ readonly changes: readonly Change[]; readonly compactRevision: number }> {
   const limit = options.limit || Infinity
   const values = new Map<Key, Value | undefined>()
-  const stamps = new Map<number, Author>()
+  const stamps = new Map<number, StampFields>()
   let changes: Change[] = []
   let snapshotMs: number | undefined
   const onRevision: PointSink['onRevision'] = (revision, receivedMs, stamp) => {
@@ -88,7 +86,7 @@ export async function readBackupChanges(
     const { value: view, version, lease } = decodeKeyValue(record)
     const data = Buffer.from(view)
     const value = version === 0 ? undefined : { data, totalBytes: data.length, lease }
-    const stamp = stamps.get(revision) ?? { timeMs: 0, user: '', origin: UNKNOWN }
+    const stamp = stamps.get(revision) ?? authorOf(undefined, 0)
     changes.push({
       key,
       revision,
@@ -132,11 +130,9 @@ function certainSinceMs(point: ChosenPoint | undefined, { sinceMs, warn }: Chang
 }
 
 /** A revision without a stamp is only known to have been written by `boundMs`. */
-function authorOf(stamp: StampRun | undefined, boundMs: number): Author {
-  if (stamp === undefined) return { timeMs: boundMs, user: '', origin: UNKNOWN }
-  const [, , timeMs, user] = stamp
-  if (user === null) return { timeMs, user: '', origin: LEASE_EXPIRY }
-  return { timeMs, user, origin: REQUEST }
+function authorOf(stamp: StampRun | undefined, boundMs: number): StampFields {
+  if (stamp === undefined) return { ...stampFieldsOf(undefined), timeMs: boundMs }
+  return stampFieldsOf(runOfLogged(stamp))
 }
 
 function inRange(

@@ -19,7 +19,7 @@ import type { RestoreNote } from '../chain/timeline-names.ts'
 import { usersEntry } from '../chain/ledger.ts'
 import { DamagedPlan } from '../chain/plan-reader.ts'
 import { choosePoint, type ChosenPoint } from '../chain/point-choice.ts'
-import type { PointState } from '../chain/point-reader.ts'
+import type { PointSink, PointState } from '../chain/point-reader.ts'
 import { timeText } from '../chain/position.ts'
 import type { BackupTarget } from '../chain/restore-plan.ts'
 import { latestNote, membersSince, readNotes, type MemberNote } from '../ownership/member-notes.ts'
@@ -27,6 +27,7 @@ import { readMove } from '../ownership/move-note.ts'
 import { ownershipOf, placeBid } from '../ownership/ownership.ts'
 import { REPOSITORY_RECORD, readIntactRecord } from '../ownership/repository-record.ts'
 import { chooseBump, type BumpEvidence } from './restore-bump.ts'
+import { runOfLogged, stampsBefore } from './restored-stamps.ts'
 import { leaveRestoreNote } from '../ownership/restore-note.ts'
 
 export interface FolderRestoreOptions
@@ -97,7 +98,11 @@ export async function restoreFolder(
     // After a bump, everything is compacted.
     const add: AddHistory = options.bumpRevision === 0 ? pass : (records) => pass(records, Infinity)
     const leasesInUse = () => history.leasesInUse
-    const sink = { add, warn, onRead: options.onRead, leasesInUse }
+    const stamps = await stampsBefore(store, point)
+    const onRevision: PointSink['onRevision'] = (_revision, _receivedMs, stamp) => {
+      if (stamp !== undefined) stamps.copy(runOfLogged(stamp))
+    }
+    const sink = { add, warn, onRead: options.onRead, leasesInUse, onRevision }
     const found = await point.read(sink).catch((error: unknown) => {
       if (error instanceof DamagedPlan) damage = error
       throw error
@@ -108,8 +113,9 @@ export async function restoreFolder(
       revisionMs: _revisionMs,
       readUntilMs: _readUntilMs,
       completeMs: _completeMs,
-      ...state
+      ...rest
     } = found
+    const state = { ...rest, stamps: stamps.blocksUpTo(found.revision) }
     const by = plan.exact.bumpRevision
     await options.unattended?.onRestored(noteOf(point, plan), plan.clusterId)
     if (isRecorded) isNoted = await noteRestore(store, point, plan, options, warnOfLink)

@@ -85,8 +85,11 @@ export function stampRunsOf(
 ): StampRun[] {
   const runs: StampRun[] = []
   for (let next = first; next <= last;) {
-    const { last: end = next, timeMs = 0, author = UNSTAMPED } = stamps.get(next) ?? {}
-    if (author !== UNSTAMPED) runs.push([next, end, timeMs, author === EXPIRY ? null : author])
+    const { last: end = next, timeMs = 0, author = UNSTAMPED, message } = stamps.get(next) ?? {}
+    if (author !== UNSTAMPED) {
+      const user = author === EXPIRY ? null : author
+      runs.push(message ? [next, end, timeMs, user, message] : [next, end, timeMs, user])
+    }
     next = end + 1
   }
   return runs
