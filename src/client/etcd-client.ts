@@ -78,6 +78,8 @@ export class EtcdClient implements Channel {
   #closing = new AbortController()
   #isShutDown = false
   #answeredMs = -Infinity
+  /** Sent with each unary call whose rule has none. A command sets it for `--message`. */
+  metadata: CallOptions['metadata']
 
   constructor(options: ClientOptions) {
     this.#options = options
@@ -130,7 +132,8 @@ export class EtcdClient implements Channel {
         rule.onSend?.()
         firstSentMs ??= performance.now()
         isSent = true
-        return { timeoutMs, needsLeader: rule.needsLeader(this.#hasChoice(failures)) }
+        const metadata = rule.metadata ?? this.metadata
+        return { timeoutMs, metadata, needsLeader: rule.needsLeader(this.#hasChoice(failures)) }
       })
     }
     const mayRetry = (error: unknown, failures: number, pauseMs: number): boolean =>

@@ -45,15 +45,11 @@ export function keyCalls(requests: Requests): KeyCalls {
         value: valueBytes(value),
         lease: leaseIdOf(options.lease),
       }
-      if (options.lock === undefined) {
-        const { header } = await requests.atMostOnce(pb.KVService.put, put, options.signal)
-        return { revision: header?.revision ?? 0 }
-      }
-      const { header } = await commit(
-        requests,
-        { success: [putOperation(put)] },
-        guardOf(names, options),
-      )
+      const guard = guardOf(names, options)
+      const { header } =
+        guard.lock === undefined
+          ? await requests.write(pb.KVService.put, put, guard)
+          : await commit(requests, { success: [putOperation(put)] }, guard)
       return { revision: header?.revision ?? 0 }
     },
 
@@ -176,7 +172,7 @@ async function commit(
   const send = (request: pb.TxnRequestInput): Promise<pb.TxnResponse> =>
     isRead
       ? requests.repeatable(pb.KVService.txn, request, signal)
-      : requests.atMostOnce(pb.KVService.txn, request, signal)
+      : requests.write(pb.KVService.txn, request, options)
   if (lock === undefined) return linearizableTxn(txn, send)
   const { header, responses } = await send({
     compare: [createdAt(lock.key, lock.token)],

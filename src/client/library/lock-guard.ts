@@ -1,6 +1,7 @@
-/** The option `lock` of a write. */
+/** The options `lock` and `message` of a write. */
 
 import type { Key } from '../../base/key.ts'
+import { problemWithMessage } from '../../base/write-message.ts'
 import type { AnyKey } from '../cluster-address.ts'
 import { asText } from './key-text.ts'
 import { wholeNumber } from './messages.ts'
@@ -14,10 +15,15 @@ export const wholeKeys = new WeakMap<Uint8Array, Key>()
 
 export interface WriteGuard extends AbortOptions {
   readonly lock: { readonly name: string; readonly key: Key; readonly token: number } | undefined
+  readonly message: string
 }
 
-export function guardOf(names: Namespace, { lock, signal }: WriteOptions<AnyKey> = {}): WriteGuard {
-  if (lock === undefined) return { lock, signal }
+export function guardOf(names: Namespace, options: WriteOptions<AnyKey> = {}): WriteGuard {
+  const { lock, signal, message = '' } = options
+  if (typeof message !== 'string') throw new TypeError('the message must be a string')
+  const problem = problemWithMessage(message)
+  if (problem !== undefined) throw new RangeError(problem)
+  if (lock === undefined) return { lock, signal, message }
   if (typeof lock !== 'object' || lock === null)
     throw new TypeError('pass the lock itself, or leave the option "lock" out')
   // A token of 0 would match exactly when the lock is gone.
@@ -26,5 +32,6 @@ export function guardOf(names: Namespace, { lock, signal }: WriteOptions<AnyKey>
   return {
     lock: { name, key: wholeKeys.get((lock as HeldLock).keyBytes) ?? names.key(name), token },
     signal,
+    message,
   }
 }

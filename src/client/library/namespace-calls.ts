@@ -15,7 +15,7 @@ import type { ClientNamespace } from './types.ts'
 const READ = ['signal', 'revision', 'serializable']
 const LIST = [...READ, 'from', 'to', 'after', 'limit', 'keysOnly', 'sortBy', 'descending']
 const WATCH = ['signal', 'prefix', 'after', 'previous']
-const WRITE = ['signal', 'lock']
+const WRITE = ['signal', 'lock', 'message']
 const LOCK = ['signal', 'ttl', 'waitMs', 'value']
 
 /** All namespaces of a client share these, so a namespace has nothing to close. */

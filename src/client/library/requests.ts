@@ -1,14 +1,18 @@
 /** Sends the library's unary calls, and repeats one only if that cannot apply a write twice. */
 
+import { messageMetadata } from '../../base/write-message.ts'
 import {
   KVService,
   type RangeRequestInput,
   type RangeResponse,
 } from '../../codec/generated/etcdserverpb.ts'
+import { HistoryService } from '../../codec/generated/historypb.ts'
 import type { EtcdClient } from '../etcd-client.ts'
+import { checkStoresMessages } from '../message-support.ts'
 import { isTemporary, type CallRule } from '../retry-policy.ts'
 import type { ClientMethod } from '../stubs.ts'
 import { abortError, clientErrorOf, provesNotApplied, unknownOutcome } from './failures.ts'
+import type { WriteGuard } from './lock-guard.ts'
 import type { Namespace } from './namespace.ts'
 import type { ReadOptions } from './types.ts'
 
@@ -65,6 +69,20 @@ export class Requests {
     return this.#call(method, request, false, signal)
   }
 
+  /** Like `atMostOnce`. With a message, it first asks whether the server would store that. */
+  write<In, Out>(
+    method: ClientMethod<In, Out>,
+    request: In,
+    { signal, message }: WriteGuard,
+  ): Promise<Out> {
+    if (message === '') return this.atMostOnce(method, request, signal)
+    const metadata = messageMetadata(message)
+    const check = checkStoresMessages((one) =>
+      this.repeatable(HistoryService.revisionAt, one, signal),
+    )
+    return check.then(() => this.#call(method, request, false, signal, 'needed', metadata))
+  }
+
   throwIfStopped(signal: AbortSignal | undefined): void {
     this.closed.throwIfAborted()
     if (signal?.aborted === true) throw abortError(signal)
@@ -76,12 +94,14 @@ export class Requests {
     isRepeatable: boolean,
     signal: AbortSignal | undefined,
     leader: 'needed' | 'preferred' | 'unneeded' = 'needed',
+    metadata?: CallRule['metadata'],
   ): Promise<Out> {
     const message = codec.encode(request)
     this.throwIfStopped(signal)
     let isInDoubt = false
     const rule: CallRule = {
       signal,
+      metadata,
       // A frozen member must leave time to ask another one.
       share: isRepeatable ? 1 / 2 : 1,
       isLocal: leader === 'unneeded',

@@ -77,6 +77,8 @@ export interface FolderListing extends AsyncIterable<FolderItem> {
 export interface WriteOptions<Key = string> extends AbortOptions {
   /** The server applies the write only while this lock is held. */
   readonly lock?: { readonly key: Key; readonly token: number } | undefined
+  /** Says why, in up to 200 characters. `quorate history` and the console show it. */
+  readonly message?: string | undefined
 }
 
 export interface PutOptions<Key = string> extends WriteOptions<Key> {

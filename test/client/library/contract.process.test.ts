@@ -18,6 +18,7 @@ import { connect, registerService, watchConfig, watchService } from '../../../sr
 import { ClientConnection } from '../../../src/client/connection.ts'
 import { wirePrefix } from '../../../src/client/key-pages.ts'
 import { WatchService } from '../../../src/codec/generated/etcdserverpb.ts'
+import { HistoryService } from '../../../src/codec/generated/historypb.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
 import { CertificateFolder } from '../../support/certificates.ts'
 import { Child } from '../../support/processes/child-process.ts'
@@ -63,6 +64,23 @@ for (const { name, needs, start } of SERVERS) {
     let endpoints: string
     beforeAll(async () => {
       endpoints = (await start([])).clientUrl
+    })
+
+    test('stores the message of a write, or else refuses the write', async () => {
+      const db = await open({ endpoints })
+      await expect(db.put('/why', '', { message: 'x'.repeat(201) })).rejects.toThrow(RangeError)
+      const first = db.put('/why', 'a', { message: '原因' })
+      if (name === 'etcd') {
+        await expect(first).rejects.toMatchObject({ code: 'ERR_REFUSED', message: /cannot store/ })
+        return expect(await db.get('/why')).toBeUndefined()
+      }
+      await first
+      await db.put('/why', 'b')
+      await db.update('/why', () => 'c', { message: 'update' })
+      await db.delete('/why', { message: 'delete' })
+      const history = operator({ endpoints }).service(HistoryService)
+      const { changes } = await history.changes({ key: keyFromText('/why') })
+      expect(changes.map(({ message }) => message)).toEqual(['delete', 'update', '', '原因'])
     })
 
     test('puts, gets and deletes text and bytes, and reads the past', async () => {
