@@ -52,7 +52,7 @@ const draw = (layers) => layers.map((layer) => layer.join(' | ')).join(' <- ')
 const ORDER = `Imports run one way: ${draw(LAYERS)}.`
 const SERVER_ORDER = `${ORDER} Inside src/server: ${draw(SERVER_LAYERS)}.`
 const BROWSER =
-  'src/console/page runs in a browser: it calls the server and imports only src/transfer, amounts.ts, mark-keys.ts, peer-metrics.ts and thresholds.ts.'
+  'src/console/page runs in a browser: it calls the server and imports only src/transfer, amounts.ts, mark-keys.ts, write-message.ts, peer-metrics.ts and thresholds.ts.'
 
 /** Globals that pure code must not use, grouped by reason. */
 const IMPURE_GLOBALS = {
@@ -210,6 +210,7 @@ export default {
           '!**/transfer/*.ts',
           '!**/base/amounts.ts',
           '!**/base/mark-keys.ts',
+          '!**/base/write-message.ts',
           '!**/diagnosis/',
           '!**/diagnosis/peer-metrics.ts',
           '!**/diagnosis/thresholds.ts',

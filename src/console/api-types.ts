@@ -51,6 +51,8 @@ export interface KeyDetails {
   readonly time: number | null
   /** The user who wrote this version; empty if there was none or it is unknown. */
   readonly user: string
+  /** Why it was written; empty if the writer did not say. */
+  readonly message: string
 }
 
 /** Finds the readable keys below a prefix whose name or value contains a text. */
@@ -108,6 +110,8 @@ export interface ListedChange {
   readonly time: number | null
   /** The user who wrote it; empty if there was none or it is unknown. */
   readonly user: string
+  /** Why it was written; empty if the writer did not say. */
+  readonly message: string
 }
 
 export interface SizeSums {

@@ -58,6 +58,8 @@ export interface ChangeOrigin {
   readonly time: number | null
   /** Empty if unknown, and while authentication is off. */
   readonly user: string
+  /** Why it was written; empty if the writer did not say. */
+  readonly message: string
   readonly isExpiry: boolean
 }
 

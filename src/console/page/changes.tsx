@@ -11,6 +11,7 @@ import { ask } from './server.ts'
 import { t } from './history/texts.ts'
 import { Loading } from './ui/loading.tsx'
 import { Clock } from './ui/time.tsx'
+import { WriteMessage } from './ui/write-message.tsx'
 import { BackButton, revertCount, UndoButton } from './undo/undo-button.tsx'
 
 const FIRST = 50
@@ -111,6 +112,7 @@ function ChangeView(props: ChangeViewProps): JSX.Element {
             <span class="quiet">{t('leased', { lease: BigInt(lease).toString(16) })}</span>
           )}
           {isCurrent && !isDeletion && <span class="badge">{t('isCurrent')}</span>}
+          <WriteMessage text={change.message} />
         </summary>
 
         {value === null ? (

@@ -1,7 +1,7 @@
 /** Reads, watches and writes keys through the JSON API. Writes are compare-and-swap. */
 
 import { endOfPrefix, fromBase64, toBase64, type Bytes } from './bytes.ts'
-import { ask, stream } from './server.ts'
+import { ask, stream, write } from './server.ts'
 import { t } from './texts.ts'
 
 export interface KeyValue {
@@ -102,30 +102,42 @@ export async function readKey(
  * Puts a value if the key's mod revision is still `modRevision` (0 means that it must not exist).
  * The key keeps its lease.
  */
-export function saveKey(key: Bytes, value: Bytes, modRevision: number): Promise<SaveResult> {
+export function saveKey(
+  key: Bytes,
+  value: Bytes,
+  modRevision: number,
+  message = '',
+): Promise<SaveResult> {
   const put = { key: toBase64(key), value: toBase64(value), ignore_lease: modRevision !== 0 }
-  return changeKey(key, modRevision, { request_put: put })
+  return changeKey(key, modRevision, { request_put: put }, message)
 }
 
-export function deleteKey(key: Bytes, modRevision: number): Promise<SaveResult> {
-  return changeKey(key, modRevision, { request_delete_range: { key: toBase64(key) } })
+export function deleteKey(key: Bytes, modRevision: number, message: string): Promise<SaveResult> {
+  return changeKey(key, modRevision, { request_delete_range: { key: toBase64(key) } }, message)
 }
 
 export async function deleteFolder(
   folder: Bytes,
+  message: string,
 ): Promise<{ readonly deleted: number; readonly revision: number }> {
   const range = { key: toBase64(folder), range_end: toBase64(endOfPrefix(folder)) }
-  const response = await ask<DeleteResponse>('v3/kv/deleterange', range)
+  const response = await write<DeleteResponse>('v3/kv/deleterange', range, message)
   return { deleted: Number(response.deleted ?? 0), revision: Number(response.header.revision) }
 }
 
-async function changeKey(key: Bytes, modRevision: number, change: object): Promise<SaveResult> {
+async function changeKey(
+  key: Bytes,
+  modRevision: number,
+  change: object,
+  message: string,
+): Promise<SaveResult> {
   const own = { key: toBase64(key) }
-  const response = await ask<TxnResponse>('v3/kv/txn', {
+  const request = {
     compare: [{ ...own, target: 'MOD', mod_revision: modRevision }],
     success: [change],
     failure: [{ request_range: own }],
-  })
+  }
+  const response = await write<TxnResponse>('v3/kv/txn', request, message)
   if (response.succeeded === true) {
     return { type: 'saved', revision: Number(response.header.revision) }
   }

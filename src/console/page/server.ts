@@ -3,6 +3,7 @@
  * paths are relative, so they work wherever a proxy mounts the page.
  */
 
+import { MESSAGE_HEADER } from '../../base/write-message.ts'
 import { nextLogin, startSession, token, user } from './session.ts'
 
 /** These calls need no token, and never wait for a login. */
@@ -40,6 +41,12 @@ export async function ask<Body>(
   return (await response.json()) as Body
 }
 
+/** Like `ask`, for a write. `message` says why, and may be empty. */
+export async function write<Body>(path: string, payload: object, message: string): Promise<Body> {
+  const response = await send(path, payload, undefined, undefined, message)
+  return (await response.json()) as Body
+}
+
 export async function logIn(name: string, password: string): Promise<void> {
   try {
     const result = await ask<{ token?: string }>('v3/auth/authenticate', { name, password })
@@ -74,12 +81,13 @@ async function send(
   payload: object,
   abort?: AbortSignal,
   timeoutMs?: number,
+  message = '',
 ): Promise<Response> {
   const sender = user.peek()
   const isLogin = LOGIN_PATHS.test(path)
   for (;;) {
     const sent = isLogin ? '' : token.peek()
-    const response = await post(path, payload, sent, abort, timeoutMs)
+    const response = await post(path, payload, sent, message, abort, timeoutMs)
     if (response.ok) return response
     const error = await errorOf(response)
     if (error.code !== UNAUTHENTICATED && !STALE_LOGIN.test(error.message)) throw error
@@ -94,6 +102,7 @@ async function post(
   path: string,
   payload: object,
   authorization: string,
+  message: string,
   abort?: AbortSignal,
   timeoutMs?: number,
 ): Promise<Response> {
@@ -101,6 +110,7 @@ async function post(
     'content-type': 'application/json',
     'grpc-metadata-quorate-watcher': 'console',
     ...(authorization && { authorization }),
+    ...(message && { [`grpc-metadata-${MESSAGE_HEADER}`]: encodeURIComponent(message) }),
   }
   const timeout = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs)
   const signal = AbortSignal.any([abort, timeout].filter((one) => one !== undefined))

@@ -30,6 +30,7 @@ export const COMMON = {
   delete: ['Delete', '删除'],
   cancel: ['Cancel', '取消'],
   save: ['Save', '保存'],
+  messageField: ['Message (optional)', '变更说明（可选）'],
   andMore: ['and {count} more', '另有 {count} 个'],
   notReached: ['The server is not responding.', '服务器没有响应。'],
   noLeaderError: [

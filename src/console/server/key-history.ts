@@ -15,10 +15,11 @@ const RESPONSE_BYTES = 4 * 1024 * 1024
 const SLICE_BYTES = 256 * 1024
 const SLICE_CHANGES = 100
 
-/** Maps a revision to its time, if known, and to its user or ''. */
+/** Maps a revision to its time, if known, and to its user and its message, or ''. */
 export interface RevisionTimes {
   timeOf(revision: number): number | undefined
   userOf(revision: number): string
+  messageOf(revision: number): string
 }
 
 export async function keyHistory(
@@ -89,6 +90,7 @@ function describeChange(
     lease: String(record === undefined ? 0n : leaseOf(record)),
     time: times.timeOf(main) ?? null,
     user: times.userOf(main),
+    message: times.messageOf(main),
   }
   return [described, (put?.length ?? 0) + (before?.length ?? 0)]
 }

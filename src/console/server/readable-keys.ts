@@ -77,6 +77,7 @@ export class ReadableKeys {
       isLeased: leaseOf(record) !== 0n,
       time: this.#times.timeOf(modRevision.main) ?? null,
       user: this.#times.userOf(modRevision.main),
+      message: this.#times.messageOf(modRevision.main),
     }
   }
 }

@@ -10,6 +10,7 @@ import { keyCount } from '../texts.ts'
 import { KeyName } from '../ui/key-name.tsx'
 import { Secret } from '../ui/secret.tsx'
 import { Clock } from '../ui/time.tsx'
+import { WriteMessage } from '../ui/write-message.tsx'
 import { excerptText } from '../undo/excerpt-text.ts'
 import { linkToPast, UndoButton } from '../undo/undo-button.tsx'
 import { t } from './texts.ts'
@@ -38,6 +39,7 @@ export function KeyLine({ change, folder = NO_BYTES }: KeyLineProps): JSX.Elemen
       }
       time={change.time}
       users={change.users}
+      message={change.message}
       note={count > 1 ? t('times', { count }) : ''}
       action={!isLeased && <UndoButton name={key} revisions={[revision]} />}
     >
@@ -58,6 +60,7 @@ export function DeletionLine({ deletion }: { readonly deletion: Deletion }): JSX
       }
       time={deletion.time}
       users={[deletion.user]}
+      message={deletion.message}
       note=""
       action={!isExpiry && <UndoButton name={folder} isFolder revisions={[revision]} />}
     >
@@ -75,12 +78,13 @@ interface LineProps {
   readonly name: ComponentChildren
   readonly time: number | null
   readonly users: readonly string[]
+  readonly message: string
   readonly note: string
   readonly action: ComponentChildren
   readonly children: ComponentChildren
 }
 
-function Line({ name, time, users, note, action, children }: LineProps): JSX.Element {
+function Line({ name, time, users, message, note, action, children }: LineProps): JSX.Element {
   return (
     <li class="change-line">
       <span class="change-name code">{name}</span>
@@ -93,6 +97,7 @@ function Line({ name, time, users, note, action, children }: LineProps): JSX.Ele
         <span class="change-count">{note}</span>
       </span>
       <span class="change-action">{action}</span>
+      <WriteMessage text={message} />
     </li>
   )
 }

@@ -7,6 +7,7 @@ import type { JSX } from 'preact'
 import type { ChangesResponse, KeyChange } from '../../changes-types.ts'
 import { fromBase64, shown, type Bytes } from '../bytes.ts'
 import { Clock } from '../ui/time.tsx'
+import { WriteMessage } from '../ui/write-message.tsx'
 import { UndoButton } from '../undo/undo-button.tsx'
 import { t } from './texts.ts'
 
@@ -34,6 +35,7 @@ export function JointChanges({ prefix, groups }: JointProps): JSX.Element | null
             <Clock time={changes[0]?.time ?? null} withSeconds /> {changes[0]?.user}
           </span>
           <UndoButton name={prefix} isFolder revisions={[revision]} label="undoTogether" />
+          <WriteMessage text={changes[0]?.message} />
         </li>
       ))}
     </ul>

@@ -16,6 +16,7 @@ import { setParameters } from '../route.ts'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
 import { SchemaProblems, useSchemaProblems } from '../ui/schema-problems.tsx'
+import { MessageField } from '../ui/write-message.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
 import { fromEditor, mergedValue, toEditor } from '../value-format.ts'
 import { selected } from './address.ts'
@@ -50,6 +51,7 @@ export function Editor({ name, current, onOutdated }: EditorProps): JSX.Element 
   const text = useSignal(first)
   const review = useSignal<Review | undefined>(undefined)
   const wantsBoth = useSignal(true)
+  const message = useSignal('')
   const write = useWrite()
   const yaml = useYaml((namedSyntax(name) ?? syntaxOf(original)) === 'yaml')
   const doubt = useSyntaxProblem(name, text.value, base.value, yaml, review.value !== undefined)
@@ -75,7 +77,7 @@ export function Editor({ name, current, onOutdated }: EditorProps): JSX.Element 
   const stepBack = (): void => (reviewed ? (review.value = undefined) : close())
   const save = async (value: Bytes): Promise<void> => {
     const draft = drafts.find('edit', name)
-    const result = await saveKey(name, value, current?.modRevision ?? 0)
+    const result = await saveKey(name, value, current?.modRevision ?? 0, message.value)
     if (result.type === 'saved') {
       dropSaved(draft)
       announce(t('saved', { key: shown(name) }), name, current?.lease ? [] : [result.revision])
@@ -123,6 +125,7 @@ export function Editor({ name, current, onOutdated }: EditorProps): JSX.Element 
             </label>
           )}
           <StableDifference before={reviewed.theirs} after={after} />
+          <MessageField text={message} />
         </div>
       )}
       <SchemaProblems problems={problems} />

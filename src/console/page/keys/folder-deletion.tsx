@@ -8,6 +8,7 @@ import { deleteFolder } from '../key-value.ts'
 import { useLoaded } from '../loaded.ts'
 import { Dialog } from '../ui/dialog.tsx'
 import { Problem } from '../ui/problem.tsx'
+import { MessageField } from '../ui/write-message.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
 import { askDeletion, DeletionWarning } from './deletion-warning.tsx'
 import { t } from './texts.ts'
@@ -34,13 +35,14 @@ function Question(props: FolderDeletionProps & { readonly onClose: () => void })
   const { folder, count, onClose } = props
   const name = shown(folder)
   const typed = useSignal('')
+  const message = useSignal('')
   const write = useWrite()
   const effects = useSignal<DeletionResponse | undefined>(undefined)
   const error = useSignal<unknown>(undefined)
   useLoaded(async () => void (effects.value = await askDeletion(folder, true)), error, [])
   const isConfirmed = typed.value === name && effects.value !== undefined
   const remove = async (): Promise<void> => {
-    const { deleted, revision } = await deleteFolder(folder)
+    const { deleted, revision } = await deleteFolder(folder, message.value)
     onClose()
     // A deletion of nothing has no revision of its own: Undo would take back someone else's.
     if (deleted === 0) return
@@ -69,6 +71,7 @@ function Question(props: FolderDeletionProps & { readonly onClose: () => void })
             onInput={(event) => (typed.value = event.currentTarget.value)}
           />
         </label>
+        <MessageField text={message} />
         <WriteWarning />
         <Problem error={write.error ?? error.value} />
         <p class="actions end">

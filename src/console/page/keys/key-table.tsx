@@ -9,6 +9,7 @@ import { isAuthEnabled, mayWrite } from '../own-permissions.ts'
 import { keyCount } from '../texts.ts'
 import { Secret } from '../ui/secret.tsx'
 import { Ago } from '../ui/time.tsx'
+import { WriteMessage } from '../ui/write-message.tsx'
 import { editorLink, folderLink, follow, keyLink, nameWithin, selected } from './address.ts'
 import { CellEditor, fitsInCell } from './cell-editor.tsx'
 import { drafts } from './drafts.tsx'
@@ -117,7 +118,10 @@ export function KeyTable({ rows, folder, onLeaveTop }: KeyTableProps): JSX.Eleme
                     <span class="badge warn">{t('draft')}</span>
                   )}
                 </th>
-                <td class="key-value">{valueOf(row, index)}</td>
+                <td class="key-value">
+                  {valueOf(row, index)}
+                  <WriteMessage text={details?.message} />
+                </td>
                 <td class="when">{details && <Ago time={details.time} />}</td>
                 {isAuthEnabled.value && <td class="who">{details?.user}</td>}
               </tr>

@@ -15,6 +15,7 @@ import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
 import { Secret } from '../ui/secret.tsx'
 import { Ago } from '../ui/time.tsx'
+import { WriteMessage } from '../ui/write-message.tsx'
 import { currentSearch, follow, newKeyLink } from './address.ts'
 import { drafts, StorageWarning } from './drafts.tsx'
 import { Editor } from './editor.tsx'
@@ -158,7 +159,7 @@ function Facts({ kv }: { readonly kv: KeyValue }): JSX.Element {
   const load = async (): Promise<void> => void (details.value = await readDetails(kv.key))
   // The minimum changes only when the key does, and at most once per poll.
   useRefreshed(load, Math.min(kv.modRevision, storeRevision.value))
-  const { time = null, user = '' } = details.value ?? {}
+  const { time = null, user = '', message } = details.value ?? {}
   return (
     <p class="facts">
       {time !== null && (
@@ -173,6 +174,7 @@ function Facts({ kv }: { readonly kv: KeyValue }): JSX.Element {
       <span>{t('version', { version: kv.version })}</span>
       {kv.lease !== '' && <span>{t('leased', { lease: BigInt(kv.lease).toString(16) })}</span>}
       <a href={linkTo('history', { key: shown(kv.key) })}>{t('history')}</a>
+      <WriteMessage text={message} />
     </p>
   )
 }

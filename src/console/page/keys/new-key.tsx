@@ -9,6 +9,7 @@ import { saveKey } from '../key-value.ts'
 import { mayWrite } from '../own-permissions.ts'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
+import { MessageField } from '../ui/write-message.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
 import { folderLink, follow, keyLink, parentOf, selected } from './address.ts'
 import { CodeField, formKeys } from './code-field.tsx'
@@ -23,6 +24,7 @@ export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
   const draft = drafts.find('new', start)
   const typed = useSignal({ name: draft?.name ?? shown(start), text: draft?.text ?? '' })
   const taken = useSignal<Bytes | undefined>(undefined)
+  const message = useSignal('')
   const write = useWrite()
   const key = fromShown(typed.value.name)
   const isForbidden = key !== '' && !mayWrite(key)
@@ -37,7 +39,7 @@ export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
     updateDraft({ type: 'new', key: start, name, text }, name !== shown(start) || text !== '')
   }
   const create = async (): Promise<void> => {
-    const result = await saveKey(key, fromText(typed.value.text), 0)
+    const result = await saveKey(key, fromText(typed.value.text), 0, message.value)
     if (result.type === 'changed') return void (taken.value = key)
     dropSaved(draft)
     announce(t('createdKey', { key: shown(key) }), key, [result.revision])
@@ -82,6 +84,7 @@ export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
           onChange={(text) => change({ text })}
         />
       </div>
+      <MessageField text={message} />
       {taken.value === key && (
         <p class="problem" role="alert">
           {t('existsAlready')} <a href={keyLink(key)}>{t('openIt')}</a>

@@ -11,6 +11,7 @@ import { Dialog } from '../ui/dialog.tsx'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
 import { SchemaProblems, useSchemaProblems } from '../ui/schema-problems.tsx'
+import { MessageField } from '../ui/write-message.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
 import { Preview, usePreview } from './preview.tsx'
 import type { Apply, RevertTarget } from './revert-target.ts'
@@ -36,6 +37,7 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
   const progress = useSignal<RevertResponse | undefined>(undefined)
   const state = useSignal<'idle' | 'running' | 'stopping'>('idle')
   const error = useSignal<unknown>(undefined)
+  const message = useSignal('')
   const isRunning = state.value !== 'idle'
   useEffect(() => {
     if (!isRunning) return undefined
@@ -54,7 +56,7 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
     state.value = 'running'
     try {
       while (sum.next !== null && state.peek() === 'running') {
-        sum = progress.value = await revertStep(target, preview, sum)
+        sum = progress.value = await revertStep(target, preview, sum, message.value)
         if (sum.error !== null) throw new Error(sum.error)
       }
     } catch (thrown) {
@@ -87,6 +89,7 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
       )}
       <SchemaProblems problems={problems} />
       <Problem error={error.value} />
+      {canRun && <MessageField text={message} />}
       {canRun && <WriteWarning />}
       <p class="actions end undo-actions">
         {revisions.length > 0 && (

@@ -12,7 +12,7 @@ import {
   type RevertResponse,
 } from '../../revert-types.ts'
 import { fromBase64, toBase64 } from '../bytes.ts'
-import { ask } from '../server.ts'
+import { ask, write } from '../server.ts'
 import type { Apply, RevertTarget } from './revert-target.ts'
 
 const STEP_BYTES = 1024 * 1024
@@ -32,11 +32,12 @@ export async function* previewSteps(
   target: RevertTarget,
   abort: AbortSignal,
 ): AsyncGenerator<PreviewResponse, void> {
-  let sum = await askStep<PreviewResponse>('api/preview', target, {}, abort)
+  const send = (request: object) => ask<PreviewResponse>('api/preview', request, abort)
+  let sum = await askStep(send, target, {})
   yield sum
   while (sum.next !== null) {
     const place = { base: sum.revision, after: sum.next }
-    sum = addPreview(sum, await askStep<PreviewResponse>('api/preview', target, place, abort))
+    sum = addPreview(sum, await askStep(send, target, place))
     yield sum
   }
 }
@@ -46,9 +47,11 @@ export async function revertStep(
   target: RevertTarget,
   { revision: base }: PreviewResponse,
   sum: RevertResponse,
+  message: string,
 ): Promise<RevertResponse> {
   const place = { base, after: sum.next ?? '', lease: sum.lease }
-  const step = await askStep<RevertResponse>('api/revert', target, place)
+  const send = (request: object) => write<RevertResponse>('api/revert', request, message)
+  const step = await askStep(send, target, place)
   return {
     ...step,
     reverted: sum.reverted + step.reverted,
@@ -77,23 +80,18 @@ export function differentCount({ counts }: PreviewResponse): number {
 }
 
 async function askStep<Response extends { readonly next: string | null }>(
-  path: string,
+  send: (request: object) => Promise<Response>,
   target: RevertTarget,
   place: Pick<RevertRequest, 'base' | 'after' | 'lease'>,
-  abort?: AbortSignal,
 ): Promise<Response> {
   const request = { ...place, key: toBase64(target.name), isFolder: target.isFolder === true }
-  if ('revisions' in target) return ask(path, { ...request, revisions: target.revisions }, abort)
-  if ('revision' in target) return ask(path, { ...request, to: target.revision }, abort)
+  if ('revisions' in target) return send({ ...request, revisions: target.revisions })
+  if ('revision' in target) return send({ ...request, to: target.revision })
   const after = fromBase64(place.after)
   const start = target.entries.findIndex(({ key }) => key >= after)
   const entries = entriesFrom(target.entries, start)
   const next = target.entries[start + entries.length]
-  const step = await ask<Response>(
-    path,
-    { ...request, entries, hasMore: next !== undefined },
-    abort,
-  )
+  const step = await send({ ...request, entries, hasMore: next !== undefined })
   return { ...step, next: step.next ?? (next ? toBase64(next.key) : null) }
 }
 

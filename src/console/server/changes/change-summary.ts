@@ -188,7 +188,8 @@ class Summary {
     const { stamps } = this.#state
     const isExpiry = stamps.get(revision)?.author === EXPIRY
     const time = stamps.timeOf(revision) ?? null
-    return { revision, time, user: stamps.userOf(revision), isExpiry }
+    const message = stamps.messageOf(revision)
+    return { revision, time, user: stamps.userOf(revision), message, isExpiry }
   }
 }
 
