@@ -11,6 +11,7 @@ export const EXAMPLES = [
   'quorate txn --interactive',
   'quorate watch /config/shop/ --prefix',
   'quorate history /config/ --prefix --since 10m',
+  'quorate history /config/ --prefix --follow --position-file position -- ./notify.sh',
   'quorate revert /config/ --prefix --at 9:41',
   'quorate compaction 1200',
   'quorate du /config/',

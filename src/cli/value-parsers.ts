@@ -1,6 +1,8 @@
 /** Parsers for arguments and flag values. commander prints their errors after the rejected text. */
 
 import { InvalidArgumentError } from 'commander'
+import { UsageError } from '../base/usage-error.ts'
+import { problemWithMessage } from '../base/write-message.ts'
 import { daysAsHours, MAX_TIMER_MS, parseDurationMs, timerMs } from '../config/durations.ts'
 import { invisibleIn, listItems, parseInteger, parseSize } from '../config/texts.ts'
 
@@ -123,4 +125,11 @@ function parseHexId(text: string, problem: string): string {
 export function parseNonEmpty(text: string): string {
   if (text !== '') return text
   throw new InvalidArgumentError('It is empty.')
+}
+
+/** Throws a UsageError, because commander would repeat the whole text in its own error. */
+export function parseMessage(text: string): string {
+  const problem = problemWithMessage(text)
+  if (problem !== undefined) throw new UsageError(problem)
+  return text
 }

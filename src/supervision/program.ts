@@ -34,11 +34,12 @@ export async function runProgram(
   return program.exitCode
 }
 
-/** Rejects if the program cannot start. */
+/** Rejects if the program cannot start. `input` needs a pipe as its standard input. */
 export async function startProgram(
   command: readonly string[],
   variables: Variables,
   options: Pick<SpawnOptions, 'stdio' | 'detached'>,
+  input?: string,
 ): Promise<StartedProgram> {
   const env = { ...process.env, ...variables }
   // A shell would report a missing program as an exit with 127, so such a one is spawned directly.
@@ -49,6 +50,8 @@ export async function startProgram(
     const [error] = (await once(child, 'error')) as [NodeJS.ErrnoException]
     throw new Error(`cannot run ${program}: ${REASONS[error.code ?? ''] ?? error.message}`)
   }
+  // A program may exit without reading its input.
+  child.stdin?.on('error', () => undefined).end(input)
   const exitCode = once(child, 'exit').then(([code, signal]) =>
     signal === null ? (code as number) : 128 + constants.signals[signal as NodeJS.Signals],
   )

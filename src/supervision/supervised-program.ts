@@ -1,5 +1,5 @@
 /**
- * Runs the program of `lock`, `run` or `service run`. In the foreground of a terminal, it shares
+ * Runs the program of a command such as `lock` or `run`. In the foreground of a terminal, it shares
  * that terminal, as under flock. Otherwise it leads its own session, as under systemd.
  *
  * It gets each signal once. We forward a signal to the processes that it has missed:
@@ -10,7 +10,7 @@
  *     all processes, as by systemd     nobody
  */
 
-import { spawnSync } from 'node:child_process'
+import { spawnSync, type StdioOptions } from 'node:child_process'
 import { write } from 'node:fs'
 import { isatty } from 'node:tty'
 import { MONOTONIC_CLOCK } from '../client/locks/alarm-clock.ts'
@@ -35,6 +35,8 @@ export interface Supervision {
   /** The command that supervises the program, such as `lock`. A warning names it. */
   readonly commandName: string
   readonly variables?: Variables
+  /** The program reads this text instead of our standard input. */
+  readonly input?: string
   /** One of the variables, as `NAME=value`, that no other program has. */
   readonly mark?: string
   /** Sends stop signals to the program's children too, and waits until all of them have exited. */
@@ -120,7 +122,7 @@ export class SupervisedProgram {
   }
 
   async #start(command: readonly string[]): Promise<StartedProgram> {
-    const { variables = {}, mark: variable } = this.#options
+    const { variables = {}, mark: variable, input } = this.#options
     const mark = variable === undefined ? undefined : { session: this.#self?.session, variable }
     const watchdog = process.platform === 'win32' ? undefined : startWatchdog(mark)
     onAbort(this.#closed.signal, () => watchdog?.dismiss())
@@ -128,11 +130,9 @@ export class SupervisedProgram {
     const detached = !isInForeground()
     if (detached) process.on('SIGTSTP', this.#suspend)
     // Outside the terminal's session, nothing would keep it from taking keys meant for the shell.
-    const input = detached && isatty(STDIN) ? 'ignore' : 'inherit'
-    const program = await startProgram(command, variables, {
-      stdio: [input, 'inherit', 'inherit'],
-      detached,
-    })
+    const own = detached && isatty(STDIN) ? 'ignore' : 'inherit'
+    const stdio: StdioOptions = [input === undefined ? own : 'pipe', 'inherit', 'inherit']
+    const program = await startProgram(command, variables, { stdio, detached }, input)
     watchdog?.guard(program.pid)
     this.#tree = new ProcessTree(program.pid, mark)
     return program

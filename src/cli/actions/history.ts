@@ -1,23 +1,26 @@
 /** `history`: lists when keys changed, and by whom. */
 
 import { once } from 'node:events'
+import { UsageError } from '../../base/usage-error.ts'
 import { changePages, problemWith, revisionsAround } from '../../client/history.ts'
+import type { WireRange } from '../../client/key-pages.ts'
 import { localTime } from '../../client/local-time.ts'
 import * as pb from '../../codec/generated/historypb.ts'
 import { harmlessJson } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
 import { hidesChange, jsonOf, pageLines, showsDiffs } from '../history/change-text.ts'
+import type { FollowFlags } from '../history/follow.ts'
 import { print, warn } from '../output.ts'
-import type { DiffFlags } from '../revert/value-diff.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
 import { backupOf, rangeOf, type FromFlags, type RangeArgs, type RangeFlags } from './request.ts'
 
-interface HistoryFlags extends RangeFlags, FromFlags, DiffFlags {
+interface HistoryFlags extends RangeFlags, FromFlags, FollowFlags {
+  readonly follow?: boolean
   readonly since?: number
   readonly limit?: number
 }
 
-type HistoryInvocation = Invocation<RangeArgs, HistoryFlags>
+type HistoryInvocation = Invocation<unknown, HistoryFlags>
 
 const ONLY_KEPT =
   "earlier rows show only each key's last change, and may be older if their time is unknown"
@@ -25,11 +28,45 @@ const ONLY_KEPT =
 const { FOUND, COMPACTED, FUTURE } = pb.RevisionAtResponse_Result
 
 export async function history(invocation: HistoryInvocation): Promise<void> {
-  const { args, flags, client } = invocation
-  const isJson = flags.writeOut === 'json'
+  const { flags } = invocation
+  const { args, program } = wordsOf(invocation)
   const range = rangeOf(args, flags)
   const from = backupOf(flags)
   if (flags.since !== undefined) showTime('--since', flags.since)
+  if (!flags.follow) return list(invocation, range, from)
+  const { follow } = await import('../history/follow.ts')
+  return follow(
+    invocation,
+    range,
+    program,
+    flags.since === undefined ? undefined : () => startOf(invocation),
+  )
+}
+
+/** With `--follow`, the words after `--` are a program. Before the key, `--` only protects that. */
+function wordsOf({ command, afterDashes = [], flags }: HistoryInvocation): {
+  args: RangeArgs
+  program: readonly string[]
+} {
+  const words = command.args
+  const given = words.length - afterDashes.length
+  const dashes = given > 0 ? given : words.indexOf('--')
+  const count = flags.follow && dashes > 0 ? dashes : words.length
+  const [key = '', end, ...surplus] = words.slice(0, count)
+  if (surplus.length > 0)
+    throw new UsageError('too many arguments; a program needs --follow and --')
+  if (!flags.follow && flags.positionFile !== undefined)
+    throw new UsageError('--position-file needs --follow')
+  return { args: [key, end], program: words.slice(given > 0 ? count : count + 1) }
+}
+
+async function list(
+  invocation: HistoryInvocation,
+  range: WireRange,
+  from: string | undefined,
+): Promise<void> {
+  const { flags, client } = invocation
+  const isJson = flags.writeOut === 'json'
   const widths: number[] = []
   let count = 0
   let compacted = 0
@@ -60,11 +97,12 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
 }
 
 /** Returns the last revision that is certainly older than `--since`, and warns if it is a guess. */
-async function startOf({ flags: { since }, client }: HistoryInvocation): Promise<number> {
+async function startOf({ flags: { since, follow }, client }: HistoryInvocation): Promise<number> {
   if (since === undefined) return 0
   const found = await revisionsAround(client, since - 1)
   const { result, earliestRevision, latestRevision } = found
-  if (result === FUTURE) throw new Error(problemWith(found, since))
+  if (result === FUTURE || (result === COMPACTED && follow))
+    throw new Error(problemWith(found, since))
   if (result === FOUND) warnIfBeforeFirstWrite(latestRevision)
   else if (result === COMPACTED) warn(`${problemWith(found, since)}; ${ONLY_KEPT}`)
   else warn(`changes up to revision ${latestRevision} may be older than ${localTime(since)}`)

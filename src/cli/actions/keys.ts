@@ -5,6 +5,7 @@ import { UsageError } from '../../base/usage-error.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import type { Invocation, OutputFlags } from '../command-spec.ts'
+import { attachMessage, type MessageFlags } from '../message-flag.ts'
 import { print, type Line } from '../output.ts'
 import { bytesOfText, keyOfText } from '../raw-text.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
@@ -39,12 +40,12 @@ export interface GetFlags extends RangeFlags, FromFlags {
   readonly stream?: boolean
 }
 
-export interface DelFlags extends RangeFlags {
+export interface DelFlags extends RangeFlags, MessageFlags {
   readonly range?: boolean
   readonly prevKv?: boolean
 }
 
-export async function put(invocation: Invocation<PutArgs, PutFlags>): Promise<void> {
+export async function put(invocation: Invocation<PutArgs, PutFlags & MessageFlags>): Promise<void> {
   const { args, flags, input } = invocation
   const piped = args[1] === undefined && !flags.ignoreValue ? await input.rest() : undefined
   // A program that fails before it prints anything must not blank the value.
@@ -52,6 +53,7 @@ export async function put(invocation: Invocation<PutArgs, PutFlags>): Promise<vo
     throw new UsageError('standard input is empty; for an empty value, write "" after the key')
   }
   const request = putRequest(args, flags, piped)
+  await attachMessage(invocation)
   await callAndPrint(invocation, pb.KVService.put, request, (response) => putLines(response, flags))
 }
 
@@ -149,6 +151,7 @@ function bounds(name: string, min = 0, max = 0): [min: number, max: number] {
 export async function del(invocation: Invocation<RangeArgs, DelFlags>): Promise<void> {
   const { args, flags } = invocation
   const request = delRequest(args, flags)
+  await attachMessage(invocation)
   if (mayMeanTwoKeys(args, flags))
     await (await import('./range-warning.ts')).confirmRange(invocation, args)
   await callAndPrint(invocation, pb.KVService.deleteRange, request, (response) =>

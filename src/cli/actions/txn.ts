@@ -113,6 +113,9 @@ function parseRequest(line: string, specs: RequestSpecs, ranges: RangeArgs[]): p
   if (name === undefined) throw new UsageError(`invalid request: ${line}; use put, get or del`)
   const command = bareCommandOf(name, specs[name]).helpOption(false)
   parseFlags(command, words)
+  if (command.getOptionValue('message') !== undefined) {
+    throw new UsageError('--message cannot be used in a transaction')
+  }
   const args = command.processedArgs as [string, string?]
   switch (name) {
     case 'put':

@@ -14,6 +14,7 @@ import type { FileEntry } from '../../transfer/file-keys.ts'
 import type { PlacedKeys } from '../../transfer/formats.ts'
 import { rangeOf } from '../actions/request.ts'
 import type { Invocation } from '../command-spec.ts'
+import { attachMessage, type MessageFlags } from '../message-flag.ts'
 import { print, warn } from '../output.ts'
 import { confirm } from '../question.ts'
 import { keyOfText } from '../raw-text.ts'
@@ -35,7 +36,7 @@ import { checkFolders, rulesOf } from './folder-schemas.ts'
 import { folderOf, sourceOf, type KeySourceFlags } from './key-sources.ts'
 import { warnOfLeftBehind } from './left-behind.ts'
 
-interface FileFlags extends DiffFlags, KeySourceFlags {
+interface FileFlags extends DiffFlags, KeySourceFlags, MessageFlags {
   readonly schema?: string
   readonly prune?: boolean
   readonly force?: boolean
@@ -86,6 +87,7 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
   if (args[1] === '-' && !flags.yes && !flags.dryRun) {
     throw new UsageError('the file takes standard input, so confirm with --yes')
   }
+  await attachMessage(invocation)
   const goal = await goalOf(invocation, flags.prune === true)
   if (goal.count + goal.source.skipped.size === 0 && !flags.force) {
     throw new Error('nothing was changed: the source has no keys; if that is right, add --force')

@@ -6,7 +6,7 @@ import { keyToBytes } from '../../base/key.ts'
 import { localTime } from '../../client/local-time.ts'
 import * as pb from '../../codec/generated/historypb.ts'
 import { looksSecret, MASK } from '../../transfer/secret-names.ts'
-import { leaseText, quote } from '../formats/go-text.ts'
+import { leaseText, nameLine, quote } from '../formats/go-text.ts'
 import { jsonText } from '../formats/json.ts'
 import { textOfKey } from '../raw-text.ts'
 import {
@@ -42,7 +42,11 @@ export function pageLines(
   flags: DiffFlags,
 ): string[] {
   const headings = isFirst && changes.length > 0 ? [HEADINGS] : []
-  const cells = changes.map((change) => cellsOf(change, !flags.showSecrets))
+  const cells = changes.map((change, at) => {
+    const { revision, message } = change
+    const showsMessage = message !== '' && revision !== changes[at - 1]?.revision
+    return [...cellsOf(change, flags), ...(showsMessage ? [`# ${nameLine(message)}`] : [])]
+  })
   return aligned([...headings, ...cells], widths).flatMap((row, at) => {
     const change = changes[at - headings.length]
     if (change === undefined || !needsDiff(change, flags)) return [row]
@@ -69,19 +73,18 @@ export function hidesChange({ value, previous }: pb.Change): boolean {
   return differsAfter(old, now, excerptStart(old, now) + SHOWN_LENGTH)
 }
 
-function cellsOf(change: pb.Change, masks: boolean): string[] {
+function cellsOf(change: pb.Change, flags: DiffFlags): string[] {
   const { key, revision, origin, timeMs, user } = change
   const isExact = origin === REQUEST || origin === LEASE_EXPIRY
   const time = timeMs === 0 ? 'unknown' : `${isExact ? '' : 'before '}${localTime(timeMs)}`
   const name = user === '' ? '-' : word(user)
   const author = isExact ? name : 'unknown'
-  return [
-    time,
-    String(revision),
-    author,
-    word(textOfKey(key)),
-    masks ? maskedText(change) : changeText(change),
-  ]
+  return [time, String(revision), author, word(textOfKey(key)), summaryOf(change, flags)]
+}
+
+/** Describes a change in one line. */
+export function summaryOf(change: pb.Change, { showSecrets }: DiffFlags): string {
+  return showSecrets ? changeText(change) : maskedText(change)
 }
 
 function maskedChange(change: pb.Change): pb.Change {
@@ -91,8 +94,7 @@ function maskedChange(change: pb.Change): pb.Change {
 }
 
 function maskedText(change: pb.Change): string {
-  const { key, value, previous, origin, timeMs, user } = change
-  const time = timeMs === 0 ? undefined : (new Date(timeMs).toJSON() ?? undefined)
+  const { key, value, previous } = change
   if (!looksSecret(key)) {
     const isSecretChanged = value && previous && changesSecret(previous.data, value.data)
     return changeText(maskedChange(change)) + (isSecretChanged ? SECRET_CHANGED : '')
@@ -158,12 +160,10 @@ function aligned(rows: readonly (readonly string[])[], widths: number[]): string
 }
 
 export function jsonOf(change: pb.Change): string {
-  const { key, revision, version, value, previous } = change
+  const { key, version, value, previous } = change
   const lease = (value ?? previous)?.lease ?? 0n
   return jsonText({
-    revision,
-    [origin === REQUEST || origin === LEASE_EXPIRY ? 'time' : 'time_before']: time,
-    user: user === '' ? undefined : user,
+    ...revisionFields(change),
     type: typeOf(change),
     key: keyToBytes(key),
     version,
@@ -173,7 +173,19 @@ export function jsonOf(change: pb.Change): string {
   })
 }
 
-function typeOf({ value, origin }: pb.Change): string {
+/** Returns the JSON fields that all changes of a revision share. */
+export function revisionFields(change: pb.Change): Record<string, string | number | undefined> {
+  const { revision, origin, timeMs, user, message } = change
+  const time = timeMs === 0 ? undefined : (new Date(timeMs).toJSON() ?? undefined)
+  return {
+    revision,
+    [origin === REQUEST || origin === LEASE_EXPIRY ? 'time' : 'time_before']: time,
+    user: user === '' ? undefined : user,
+    message: message === '' ? undefined : message,
+  }
+}
+
+export function typeOf({ value, origin }: pb.Change): string {
   if (value !== undefined) return 'PUT'
   return origin === LEASE_EXPIRY ? 'EXPIRE' : 'DELETE'
 }

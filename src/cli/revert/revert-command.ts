@@ -10,6 +10,7 @@ import { isRefusal } from '../../client/refusals.ts'
 import { visible } from '../../config/texts.ts'
 import { rangeOf } from '../actions/request.ts'
 import type { Invocation } from '../command-spec.ts'
+import { attachMessage, type MessageFlags } from '../message-flag.ts'
 import { print, warn } from '../output.ts'
 import { confirm } from '../question.ts'
 import { keyOfText } from '../raw-text.ts'
@@ -24,9 +25,10 @@ import {
   type Review,
 } from './reviewed-write.ts'
 import { SHOWN } from './tally.ts'
+import { undoneMessageLines } from './undone-messages.ts'
 import type { DiffFlags } from './value-diff.ts'
 
-interface RevertFlags extends PastFlags, DiffFlags {
+interface RevertFlags extends PastFlags, DiffFlags, MessageFlags {
   readonly prefix?: boolean
   readonly dryRun?: boolean
   readonly yes?: boolean
@@ -38,6 +40,7 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
   const { args, flags, client } = invocation
   const range = rangeOf(args, flags)
   if (range.key === '') throw new UsageError('the key is empty; add --prefix to revert all keys')
+  await attachMessage(invocation)
   try {
     const past = await pastOf(client, range, flags)
     const neededRevision = flags.from === undefined ? past.revision : undefined
@@ -46,6 +49,8 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
     const reviewed = await review(invocation, goal)
     print(reviewLines(invocation, past, reviewed))
     const { total, refused, problems } = reviewed
+    if (total > 0 && flags.from === undefined)
+      print(await undoneMessageLines(client, range, past.revision))
     warnOfRoom(reviewed)
     for (const problem of problems.slice(0, SHOWN)) warn(visible(problem))
     if (total === 0 || flags.dryRun) return refused.skipped > 0 ? EXIT_KEYS_LEFT : 0
@@ -54,7 +59,7 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
       doing: 'reverting',
       done: 'Reverted',
       undo: (revision) => commandLine(invocation, revision),
-      finish: commandLine(invocation, past.revision, flags.from),
+      finish: commandLine(invocation, past.revision, flags.from, flags.message),
       explain: (error) => explained(error, flags),
     })
     return code
@@ -85,7 +90,12 @@ function reviewLines({ args, flags }: RevertInvocation, past: Past, reviewed: Re
   ]
 }
 
-function commandLine(invocation: RevertInvocation, revision: number, from?: string): string {
+function commandLine(
+  invocation: RevertInvocation,
+  revision: number,
+  from?: string,
+  message?: string,
+): string {
   const { args, flags } = invocation
   return revertLine(invocation, args[0], [
     ...(flags.prefix ? ['--prefix'] : []),
@@ -95,6 +105,7 @@ function commandLine(invocation: RevertInvocation, revision: number, from?: stri
     ...(from && flags.clusterId ? ['--cluster-id', flags.clusterId] : []),
     ...(from && flags.s3Endpoint ? ['--s3-endpoint', flags.s3Endpoint] : []),
     ...(from && flags.backupKeyFile ? ['--backup-key-file', flags.backupKeyFile] : []),
+    ...(message ? ['--message', message] : []),
   ])
 }
 

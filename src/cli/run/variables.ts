@@ -12,6 +12,9 @@ const VARIABLE_BYTES = 128 * 1024
 const TOTAL_BYTES = 1024 * 1024
 const LOGIN = [...LOGIN_VARIABLES, 'ETCDCTL_CERT', 'ETCDCTL_KEY']
 
+/** Keeps this command's login from a program that it starts. */
+export const WITHOUT_LOGIN: Variables = Object.fromEntries(LOGIN.map((name) => [name, undefined]))
+
 /** Throws if a setting cannot be a variable. `allowed` names variables that may choose code. */
 export function variablesOf({ layers }: FolderState, allowed: readonly string[]): Variables {
   const variables = new Map<string, string | undefined>(LOGIN.map((name) => [name, undefined]))

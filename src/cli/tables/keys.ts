@@ -6,11 +6,21 @@ import {
   parseDecimal,
   parseInt64,
   parseLeaseId,
+  parseNonEmpty,
   parseRevision,
+  parseTimeout,
   parseWholeNumber,
 } from '../value-parsers.ts'
 import { fromFlags } from './restore.ts'
-import { CONSISTENCY, DIFF_FLAGS, KEY, RANGE_END, RANGE_FLAGS, WITH_FIELDS } from './shared.ts'
+import {
+  CONSISTENCY,
+  DIFF_FLAGS,
+  KEY,
+  MESSAGE,
+  RANGE_END,
+  RANGE_FLAGS,
+  WITH_FIELDS,
+} from './shared.ts'
 
 const keys = () => import('../actions/keys.ts')
 
@@ -41,6 +51,7 @@ export const KEY_COMMANDS = {
       { syntax: '--prev-kv', help: 'print the previous key and value' },
       { syntax: '--ignore-value', help: 'keep the current value' },
       { syntax: '--ignore-lease', help: 'keep the current lease' },
+      MESSAGE,
     ],
     formats: WITH_FIELDS,
     flagBeatsVariable: true,
@@ -94,6 +105,7 @@ export const KEY_COMMANDS = {
       ...RANGE_FLAGS,
       { syntax: '--prev-kv', help: 'print the deleted keys and values' },
       { syntax: '--range', help: 'delete a range without a question or a pause' },
+      MESSAGE,
     ],
     formats: WITH_FIELDS,
     flagBeatsVariable: true,
@@ -147,8 +159,14 @@ A request is a put, get or del, with the flags of that command.`,
     summary: 'List the changes of a key or a range of keys, with their times and users',
     details:
       'The newest change comes first, and times are local. ' +
-      'With -w json, each line is one change with its whole values.',
-    args: [KEY, RANGE_END],
+      'With -w json, each line is one change with its whole values. ' +
+      'With --follow, a program after -- runs once for each revision, with JSON on standard input. ' +
+      'If it fails, or if changes may be missing, the command exits with 1.',
+    args: [
+      KEY,
+      RANGE_END,
+      { syntax: '[program...]', help: 'a program and its arguments, after --', kind: 'program' },
+    ],
     flags: [
       ...RANGE_FLAGS,
       { syntax: '--since <time>', help: `skip changes before ${TIME_FORMS}`, parse: parseTimeFlag },
@@ -156,6 +174,24 @@ A request is a put, get or del, with the flags of that command.`,
         syntax: '--limit <count>',
         help: 'print at most this many changes',
         parse: parseWholeNumber,
+      },
+      {
+        syntax: '-f, --follow',
+        help: 'print new changes as they come, oldest first',
+        conflicts: ['limit', 'from'],
+      },
+      {
+        syntax: '--position-file <file>',
+        help: 'record how far --follow has come, and resume there',
+        kind: 'file',
+        parse: parseNonEmpty,
+      },
+      {
+        syntax: '--exec-timeout <duration>',
+        help: 'time limit for each run of the program',
+        parse: parseTimeout,
+        default: 30_000,
+        shownDefault: '30s',
       },
       ...DIFF_FLAGS,
       ...fromFlags('the changes'),
@@ -176,6 +212,7 @@ A request is a put, get or del, with the flags of that command.`,
       { syntax: '--at <time>', help: `go back to this time: ${TIME_FORMS}`, parse: parseTimeOrNow },
       ...fromFlags('the past'),
       ...DIFF_FLAGS,
+      MESSAGE,
       { syntax: '--dry-run', help: 'only show the difference' },
       { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
     ],

@@ -7,7 +7,7 @@ import type * as Schemas from '../actions/schemas.ts'
 import type * as Files from '../files/file-commands.ts'
 import { append, parseNonEmpty, parseRevision, parseTimeout } from '../value-parsers.ts'
 import { RUN } from './run.ts'
-import { DIFF_FLAGS, FOLLOWER_FLAGS } from './shared.ts'
+import { DIFF_FLAGS, FOLLOWER_FLAGS, MESSAGE } from './shared.ts'
 
 const files = (): Promise<typeof Files> => import('../files/file-commands.ts')
 const schemas = (): Promise<typeof Schemas> => import('../actions/schemas.ts')
@@ -164,6 +164,7 @@ export const SETTINGS_COMMANDS = {
         help: 'exit with 5 unless all followers of the folder apply it within this time',
         parse: parseTimeout,
       },
+      MESSAGE,
       { syntax: '--dry-run', help: 'only show the difference' },
       { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
     ],

@@ -1,7 +1,8 @@
 /** Arguments, flags and lists of formats that several tables use. */
 
+import { MESSAGE_MAX } from '../../base/write-message.ts'
 import type { FlagSpec, Format, ValueSpec } from '../command-spec.ts'
-import { append, parseEndpoints, parseNonEmpty } from '../value-parsers.ts'
+import { append, parseEndpoints, parseMessage, parseNonEmpty } from '../value-parsers.ts'
 
 /** Every response can be printed in these formats. */
 export const BASIC: readonly Format[] = ['simple', 'json', 'protobuf']
@@ -73,6 +74,12 @@ export const DIFF_FLAGS: readonly FlagSpec[] = [
   { syntax: '--full', help: 'show every line that is added, changed or deleted' },
   { syntax: '--show-secrets', help: 'do not mask passwords, tokens and private keys' },
 ]
+
+export const MESSAGE: FlagSpec = {
+  syntax: '-m, --message <text>',
+  help: `say why, in up to ${MESSAGE_MAX} characters; "history" shows it`,
+  parse: parseMessage,
+}
 
 export const OPTIONAL_FOLDER: FlagSpec = {
   syntax: '--optional <folder>',

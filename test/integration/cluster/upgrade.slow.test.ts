@@ -8,6 +8,7 @@ import { contentsBy, type Call } from '../../fixtures/data.ts'
 import { addUsers, usersBy } from '../../fixtures/users.ts'
 import { fill } from '../../fixtures/writing.ts'
 import { put as putKey, restorable, saved } from '../../recovery/own-backup.ts'
+import { run } from '../../standby/sides.ts'
 import type { ClusterMember } from '../../support/processes/cluster-member.ts'
 import { isMissing, programOf, suiteName } from '../../support/programs/programs.ts'
 import { builtRelease, findRelease } from '../../support/programs/releases.ts'
@@ -59,6 +60,48 @@ describe.skipIf(isMissing(release))(suiteName('a rolling upgrade and back', rele
       await fill(callOf(cluster.other(member)))
       const [first, ...others] = await Promise.all(cluster.members.map(stateOf))
       expect(others).toEqual([first, first])
+    }
+  })
+
+  it('keeps messages among new members, and the last release ignores them everywhere', async (test) => {
+    const repository = bed.temporaryDirectory()
+    const args = [...SHORT_LOG, '--backup-to', repository]
+    const { cluster, steps } = await startRelease(bed, test, release, args)
+    const [upgraded, old] = [cluster.member(0), cluster.member(1)]
+    const at = ({ endpoint }: ClusterMember) => ({ endpoints: [endpoint] })
+    await upgraded.terminate()
+    steps[0]?.replace()
+    await restartAsLeader(cluster, upgraded)
+    await saved(upgraded, 1)
+    expect(await run('put a 1 -m why', at(old))).toMatch(/^1 .* cannot store a message/)
+    const late = cluster.member(2)
+    await late.terminate()
+    steps[2]?.replace()
+    for (let i = 0; i < 30; i++) await run(`put b ${i} -m sent`, at(upgraded))
+    late.relaunch()
+    await cluster.expectEqualHashes()
+    expect(late.output).toMatch(INSTALLED)
+    expect(await run('history b', at(late))).toMatch(/created 0 +# sent\n/)
+    await old.terminate()
+    for (let i = 0; i < 30; i++) await run(`put a ${i} -m why`, at(upgraded))
+    old.relaunch()
+    await old.waitForOutput(INSTALLED)
+    await cluster.expectEqualHashes()
+    expect(await run('history a --limit 1', at(upgraded))).toMatch(/ 61 +- +a +28 → 29 +# why\n/)
+    await saved(upgraded, 61)
+
+    await upgraded.terminate()
+    steps[3]?.replace()
+    await restartAsLeader(cluster, upgraded)
+    await cluster.expectEqualHashes()
+    expect(cluster.log).not.toMatch(/CORRUPT|mismatch/)
+    const history = [programOf(release).path, 'history', 'a', '--limit=1']
+    for (const from of [
+      ...[old, upgraded].map((one) => `--endpoints=${one.endpoint}`),
+      `--from=${repository}`,
+    ]) {
+      const rows = execFileSync(process.execPath, [...history, from], { encoding: 'utf8' })
+      expect(rows).toMatch(/\n[\d :-]+ 61 +- +a +28 → 29\n/)
     }
   })
 
