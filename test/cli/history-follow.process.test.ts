@@ -224,4 +224,5 @@ test('--since starts in the past, and a position file fits only its own keys', a
   for (const [line, refusal] of Object.entries(refusals)) {
     expect(await run(`history ${line}`, server)).toMatch(refusal)
   }
+  expect(await failureOf(follow(server, cwd, '--'))).toBe('2 Error: a program must follow --')
 })

@@ -44,12 +44,13 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
 }
 
 /** With `--follow`, the words after `--` are a program. Before the key, `--` only protects that. */
-function wordsOf({ command, afterDashes = [], flags }: HistoryInvocation): {
+function wordsOf({ command, afterDashes, flags }: HistoryInvocation): {
   args: RangeArgs
   program: readonly string[]
 } {
+  if (flags.follow && afterDashes?.length === 0) throw new UsageError('a program must follow --')
   const words = command.args
-  const given = words.length - afterDashes.length
+  const given = words.length - (afterDashes?.length ?? 0)
   const dashes = given > 0 ? given : words.indexOf('--')
   const count = flags.follow && dashes > 0 ? dashes : words.length
   const [key = '', end, ...surplus] = words.slice(0, count)
