@@ -56,11 +56,17 @@ YYYY-MM-DD hh:mm:ss  2         -     app/level  created debug
   expect(await run('history a --prefix --user=ann:pw', '', own)).toContain('permission denied')
   expect(await run('compaction 3 --user=root:pw', '', own)).not.toMatch(FAILED)
   expect(await run('history app/level --user=ann:pw', '', own)).toMatch(
-    /set to warn\nthe history before revision 3 is compacted\n$/,
+    /set to warn\nthe history before revision 3 is compacted, so undo reaches back to YYYY.* ago\)\n$/,
   )
   expect(await run('get app/level --at 1h --user=ann:pw', '', own)).toContain(
     'the history at YYYY-MM-DD hh:mm:ss is compacted; it starts at YYYY-MM-DD hh:mm:ss\nexit 1',
   )
+})
+
+test('doctor says how far back undo reaches', async () => {
+  await run('put reach 1')
+  await expect.poll(() => run('doctor')).toMatch(/^Undo reaches back \d+ (s|min)\.$/m)
+  expect(await run('doctor -w json')).toMatch(/"undoSeconds":\d+/)
 })
 
 test('get --at and history --since divide the changes at a time', async () => {

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { UsageError } from '../../base/usage-error.ts'
 import { changePages, problemWith, revisionsAround } from '../../client/history.ts'
 import type { WireRange } from '../../client/key-pages.ts'
-import { localTime } from '../../client/local-time.ts'
+import { instantText, localTime } from '../../client/local-time.ts'
 import * as pb from '../../codec/generated/historypb.ts'
 import { harmlessJson } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
@@ -92,9 +92,10 @@ async function list(
   if (isAbridged) warn('some rows show only a part of their change; add --full to see all of it')
   const hint = range.rangeEnd === '' ? '; for a folder, add --prefix' : ''
   if (count === 0 && !isJson) warn(`no changes found${hint}`)
-  if (flags.since === undefined && compacted > 1) {
-    warn(`the history before revision ${compacted} is compacted`)
-  }
+  if (flags.since !== undefined || compacted <= 1) return
+  const startMs = from === undefined ? (await revisionsAround(client, 1)).knownTimeMs : 0
+  const reach = startMs === 0 ? '' : `, so undo reaches back to ${instantText(startMs, Date.now())}`
+  warn(`the history before revision ${compacted} is compacted${reach}`)
 }
 
 /** Returns the last revision that is certainly older than `--since`, and warns if it is a guess. */

@@ -83,7 +83,8 @@ describe.concurrent('a member', () => {
       const request = { key: keyFromText(key), value: Buffer.from(value) }
       return member.call('KV.Put', decodePutRequest(encodePutRequest(request)))
     }
-    return { ...member.server.view, store: member.server.view.applier.store, put }
+    const compact = (revision: number) => member.call('KV.Compact', { revision, physical: false })
+    return { ...member.server.view, store: member.server.view.applier.store, put, compact }
   }
 
   test('keeps a third of the quota as history, beside large live values', async (context) => {
@@ -94,6 +95,20 @@ describe.concurrent('a member', () => {
     for (let i = 0; i < 600; i++) await put('small', 'x'.repeat(1000))
     await until('the history fits', () => state.bytesInUse <= 2_003_000)
     expect(state.bytesInUse).toBeGreaterThan(1_800_000)
+  })
+
+  test('reports the age of its oldest revision', async (context) => {
+    let wallMs = 1e12
+    const { put, compact, metrics } = await start({ wallMs: () => wallMs }, context.onTestFinished)
+    const age = async () =>
+      /^quorate_history_age_seconds (\d+)/m.exec(await metrics.diagnosticPage())?.[1]
+    for (const value of ['old', 'new']) {
+      await put('key', value)
+      wallMs += 3_600_000
+    }
+    expect(await age()).toBe('7200')
+    await compact(3)
+    expect(await age()).toBe('3600')
   })
 
   test("frees a folder's quota before its history fills it", async (context) => {
