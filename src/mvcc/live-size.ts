@@ -3,7 +3,7 @@
 import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import { SLOT_BYTES, STRING_BYTES } from '../base/tree-nodes.ts'
-import { heapBytesOf, type KeyIndex, type KeyVersion } from './key-index.ts'
+import { heapBytesOf, KeyHistory, type KeyIndex, type KeyVersion } from './key-index.ts'
 import { RecordReader } from './record-reader.ts'
 import { putBytes } from './size-walk.ts'
 import type { Store } from './store.ts'
@@ -73,7 +73,7 @@ async function sizeOf(
 
 /** Returns the memory of a key without its older versions. */
 function loneBytes(key: Key, index: KeyIndex | undefined): number {
-  const lone = typeof index === 'object' ? { ...index, older: undefined } : index
+  const lone = typeof index === 'object' ? new KeyHistory(index.main, 0, 1, index.main) : index
   return unpackedBytes(1, key.length) + heapBytesOf(lone)
 }
 

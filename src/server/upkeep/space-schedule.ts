@@ -93,7 +93,7 @@ export class SpaceSchedule implements Schedule {
     const samples = this.#samples
     const isOld = (at: number): boolean => (samples[at]?.atMs ?? Infinity) <= nowMs - this.#sparedMs
     while (isOld(1)) samples.shift()
-    return isOld(0) ? samples[0]!.revision : 0
+    return isOld(0) ? (samples[0]?.revision ?? 0) : 0
   }
 
   /** Returns the share of the history that must go for the tightest limit. */

@@ -1,6 +1,6 @@
 /** The compaction by space: its rule, and a whole member under each kind of limit. */
 
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, test, type TestContext } from 'vitest'
 import { prefixRange, type KeyRange } from '../../../src/base/key-range.ts'
 import { keyFromText } from '../../../src/base/key.ts'
 import type { MemberOptions } from '../../../src/config/server-options.ts'
@@ -69,7 +69,7 @@ describe('the rule', () => {
 
 describe.concurrent('a member', () => {
   /** Its clock moves by a minute whenever it is read, so the spared time passes quickly. */
-  async function start(fields: Partial<MemberOptions>, cleanUp: typeof onTestFinished) {
+  async function start(fields: Partial<MemberOptions>, cleanUp: TestContext['onTestFinished']) {
     let nowMs = 0
     const member = await TestServer.start({
       autoCompaction: { mode: 'space', retentionMs: SPARED_MS },
