@@ -14,6 +14,7 @@ import type { Config } from '../config/config.ts'
 import type { MemberOptions } from '../config/server-options.ts'
 import { HttpApi } from '../gateway/http-api.ts'
 import type { Transport } from '../peer/ports.ts'
+import type { Membership } from '../server/apply/membership.ts'
 import {
   bootstrap,
   type BootstrapOptions,
@@ -177,14 +178,21 @@ export class StartAttempt {
     const { clusterId } = checkpoint
     const { witness } = search
     const restoredHash = restoredHashOf(checkpoint)
-    witness.watch(() => ({ clusterId, restoredHash, isNew: isStillNew(checkpoint, raw.status()) }))
-    await search.close()
     const gateway = new PeerGateway(search.unstarted)
+    const published = (): Membership | undefined => gateway.publishedIn ?? publishedIn
+    witness.watch(() => ({
+      clusterId,
+      restoredHash,
+      isNew: isStillNew(checkpoint, raw.status()),
+      foundedMs: published()?.foundedMs,
+    }))
+    await search.close()
     const observer = new PeerMetrics(checkpoint.memberId)
     const vet = historyCheck(checkpoint.memberId, {
       query: this.#surroundings.query,
       pause: () => delay(config.electionTimeoutMs),
-      publishedIn: () => gateway.publishedIn ?? publishedIn,
+      ask: this.#surroundings.newcomers?.ask,
+      publishedIn: published,
       onLost: (error) => this.#onFatal(error),
     })
     const local = { identity: checkpoint, config, addresses, gateway, witness, observer, vet }

@@ -5,6 +5,7 @@
 
 import { randomInt } from 'node:crypto'
 import { performance } from 'node:perf_hooks'
+import type { MemberId } from '../raft/types.ts'
 import type { Clock, Random } from '../base/ports.ts'
 import { reasonOf } from '../base/reason.ts'
 import type { ListenUrl } from '../peer/acceptor.ts'
@@ -101,7 +102,7 @@ export interface LocalMember {
   readonly witness: FoundingWitness
   readonly observer: PeerMetrics
   /** Resolves when a new connection with another member may be used. */
-  readonly vet: () => Promise<void>
+  readonly vet: (peer: MemberId) => Promise<void>
 }
 
 export const CLOCK: Clock = { nowMs: () => performance.now() }

@@ -55,7 +55,7 @@ export interface AcceptorOptions extends PeerPages {
   readonly tls?: TlsSettings | undefined
   readonly isRemoved: (id: MemberId) => boolean
   /** The response to a member of this cluster waits for this. */
-  readonly vet?: () => Promise<void>
+  readonly vet?: (peer: MemberId) => Promise<void>
   /**
    * Answers a process that is founding a cluster or has lost its data. If absent, it is refused.
    */
@@ -265,7 +265,7 @@ export class Acceptor {
     const { clusterId, vet } = this.#options
     if (vet !== undefined && hello.clusterId === clusterId) {
       this.#linger(connection)
-      await vet()
+      await vet(hello.from)
     }
     if (!connection.isClosed) this.#decide(connection, hello)
   }

@@ -5,10 +5,12 @@
  *     question: ['founding', clusterId, nonce]
  *               ['readmission', formerId, name, peerUrls]
  *               ['restored', clusterId, restoredHash]
+ *               ['founded', clusterId]
  *     answer:   ['founding', nonce, isNew, knowsAsker]
  *               ['founding', nonce, isNew, knowsAsker, offer, isClaiming]
  *               ['readmitted', memberId]
  *               ['restored', differs]
+ *               ['founded', foundedMs]
  *               ['refused', reason]
  */
 
@@ -21,6 +23,8 @@ export type NewcomerQuestion =
   | { readonly type: 'founding'; readonly clusterId: string; readonly nonce: string }
   /** "Were you restored from the same data as I was?" */
   | { readonly type: 'restored'; readonly clusterId: string; readonly restoredHash: number }
+  /** "When was your cluster founded?" A member asks this too (lost-history.ts). */
+  | { readonly type: 'founded'; readonly clusterId: string }
   /** "Member `formerId` lost its data. Remove it from the cluster, and add me as a learner." */
   | {
       readonly type: 'readmission'
@@ -54,6 +58,8 @@ export interface SeedOffer {
 export type NewcomerAnswer =
   | FoundingAnswer
   | { readonly type: 'restored'; readonly differs: boolean }
+  /** 0 if the responder does not know, or belongs to another cluster. */
+  | { readonly type: 'founded'; readonly foundedMs: number }
   /** The asker's new id. */
   | { readonly type: 'readmitted'; readonly memberId: MemberId }
   | { readonly type: 'refused'; readonly reason: string }
@@ -66,6 +72,7 @@ const MAX_REASON_LENGTH = 4096
 const MAX_OFFER_LENGTH = 1024
 
 export function packQuestion(question: NewcomerQuestion): readonly Packable[] {
+  if (question.type === 'founded') return [question.type, question.clusterId]
   if (question.type === 'restored')
     return [question.type, question.clusterId, question.restoredHash]
   return question.type === 'founding'
@@ -80,6 +87,7 @@ export function questionOf(value: unknown): NewcomerQuestion | undefined {
   if (type === 'founding' && value.length === 3 && isText(text, MAX_NONCE_LENGTH)) {
     return { type, clusterId: id, nonce: text }
   }
+  if (type === 'founded' && value.length === 2) return { type, clusterId: id }
   if (type === 'restored' && value.length === 3 && isCount(text)) {
     return { type, clusterId: id, restoredHash: text }
   }
@@ -98,6 +106,8 @@ export function packNewcomerAnswer(answer: NewcomerAnswer): readonly Packable[] 
     }
     case 'restored':
       return [answer.type, answer.differs]
+    case 'founded':
+      return [answer.type, answer.foundedMs]
     case 'readmitted':
       return [answer.type, answer.memberId]
     case 'refused':
@@ -110,6 +120,7 @@ export function newcomerAnswerOf(value: unknown): NewcomerAnswer | undefined {
   const [type, first, isNew, knowsAsker, text, isClaiming] = value as readonly unknown[]
   if (type === 'readmitted' && value.length === 2 && isId(first)) return { type, memberId: first }
   if (type === 'restored' && value.length === 2 && isFlag(first)) return { type, differs: first }
+  if (type === 'founded' && value.length === 2 && isCount(first)) return { type, foundedMs: first }
   if (type === 'refused' && value.length === 2 && isText(first, MAX_REASON_LENGTH)) {
     return { type, reason: first }
   }

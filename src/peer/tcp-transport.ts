@@ -35,7 +35,7 @@ export interface TcpTransportOptions {
   readonly advertiseUrls?: readonly string[]
   readonly events: TransportEvents
   /** Each handshake with a member waits for this, in both directions. */
-  readonly vet?: () => Promise<void>
+  readonly vet?: (peer: MemberId) => Promise<void>
   /** Describes the cluster to a joining member; undefined while this member does not know it. */
   readonly describeCluster: () => ClusterDescription | undefined
   /** Returns the JSON of `/version`. */
@@ -245,7 +245,7 @@ export class TcpTransport implements Transport {
         connections: this.#connections,
         closed: this.closed,
         tls: tls?.dialer,
-        vet,
+        vet: vet && (() => vet(id)),
         hasInbound: (from) => this.#inbound.hasInbound(from),
         onUnreachable: (to) => this.#reportUnreachable(to),
         onAbsent: (absent) => {

@@ -1,6 +1,8 @@
 /** The follower: appends its leader's entries and forwards reads. */
 
+import { LOST_HISTORY } from '../base/damage.ts'
 import { holdProposal, onProposalRefused, refuseProposal } from './proposals.ts'
+import type { RaftLog } from './raft-log.ts'
 import type { HandlerTable, RaftState } from './raft-state.ts'
 import { onSnapshot } from './snapshots.ts'
 import { onTimeoutNow } from './transfer.ts'
@@ -10,10 +12,21 @@ import { onVoteRequest } from './votes.ts'
 const LOST_ENTRIES =
   'this member lacks entries that it has acknowledged: if its disk has gone back in time, replace the member'
 
+/** An operator reads the end of the log, so the error repeats. */
+const REPORT_TICKS = 100
+
 /** AppendEntries (Raft §5.3). */
 export function onAppend(raft: RaftState, message: MsgApp): void {
   const { log } = raft
   if (raft.offer !== undefined) return
+  if (contradictsCommitted(log, message)) {
+    if (raft.ticks >= raft.contradictedTick + REPORT_TICKS) {
+      raft.logger.error(LOST_HISTORY, { leader: message.from })
+      raft.contradictedTick = raft.ticks
+    }
+    raft.contradictedTerm = raft.term
+    return
+  }
   if (message.index < log.committed) {
     // All committed entries match; the leader may skip them.
     raft.accept(message.from, log.committed)
@@ -30,6 +43,18 @@ export function onAppend(raft: RaftState, message: MsgApp): void {
     message.entries.length === 0 && commit > log.committed && matched === raft.acceptedIndex
   raft.commitTo(commit)
   if (!isBareCommit) raft.accept(message.from, matched)
+}
+
+/**
+ * A leader has every committed entry (Raft §5.4), unless its voters have lost data. Logs that agree
+ * on an entry agree before it too, so the last committed entry that the message covers is enough.
+ */
+function contradictsCommitted(log: RaftLog, { index, logTerm, entries }: MsgApp): boolean {
+  if (index > log.committed) return false
+  const last = Math.min(log.committed, index + entries.length)
+  const term = entries[last - index - 1]?.term ?? logTerm
+  const own = log.term(last)
+  return own === undefined ? term > (log.term(log.committed) ?? term) : term !== own
 }
 
 /**
@@ -110,6 +135,6 @@ export const followerHandlers: HandlerTable = {
   MsgTimeoutNow: onTimeoutNow,
   MsgSnap(raft, message) {
     raft.heardLeader(message.from)
-    onSnapshot(raft, message)
+    if (raft.contradictedTerm !== raft.term) onSnapshot(raft, message)
   },
 }

@@ -56,7 +56,7 @@ export function applyRequest(
 
 function execute(
   state: ReplicatedState,
-  { request, knownCompares }: InternalRequest,
+  { request, knownCompares, timeMs }: InternalRequest,
   entry: Entry,
 ): Outcome<object> {
   if (request === undefined) {
@@ -82,7 +82,7 @@ function execute(
     case 'memberAttributes':
       return publish(state, request.value)
     case 'clusterVersion':
-      state.membership.setClusterVersion(request.value.version)
+      state.membership.setClusterVersion(request.value.version, timeMs)
       return done(state, {})
     case 'standby':
       return changeStandby(state, request.value, entry)

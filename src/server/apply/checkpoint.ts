@@ -197,8 +197,10 @@ function isConfState(fields: Fields<StoredConfState>): boolean {
   )
 }
 
-function isMembership({ members, removed, clusterVersion }: Fields<MembershipState>): boolean {
+function isMembership(fields: Fields<MembershipState>): boolean {
+  const { members, removed, clusterVersion, foundedMs = 0 } = fields
   return (
+    isCount(foundedMs) &&
     isListOf<ClusterMember>(members, isMember) &&
     Array.isArray(removed) &&
     removed.every(isId) &&

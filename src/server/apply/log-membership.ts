@@ -22,6 +22,17 @@ export function membershipAtEnd(
   return membership
 }
 
+/** Sets the first cluster version in `entries`, unless the membership has one. */
+export function setFirstVersion(membership: Membership, entries: readonly Entry[]): void {
+  for (const entry of entries) {
+    if (membership.clusterVersion !== '') return
+    if (entry.type !== 'EntryNormal') continue
+    const { request, timeMs } = requestOf(entry)
+    if (request?.case === 'clusterVersion')
+      membership.setClusterVersion(request.value.version, timeMs)
+  }
+}
+
 /** Returns the client URLs that `entries` publish for members that have none in the checkpoint. */
 export function clientUrlsIn(
   checkpoint: Parameters<typeof membershipAtEnd>[0],

@@ -21,6 +21,8 @@ export interface MembershipState {
   readonly removed: readonly MemberId[]
   /** "3.6.0", or empty until the leader has decided it. */
   readonly clusterVersion: string
+  /** The time of the entry that first set the version. Release 0.11.0 drops it. */
+  readonly foundedMs?: number
 }
 
 /** A requested change, not yet validated. */
@@ -40,6 +42,7 @@ export class Membership {
   readonly #removed = new Set<MemberId>()
   readonly #listeners: MembershipListener[] = []
   #clusterVersion = ''
+  #foundedMs = 0
   #sorted: readonly ClusterMember[] | undefined
 
   constructor(clusterId: string, state?: MembershipState) {
@@ -68,6 +71,11 @@ export class Membership {
 
   get clusterVersion(): string {
     return this.#clusterVersion
+  }
+
+  /** Tells two foundings with the same ids apart. 0 if it is unknown. */
+  get foundedMs(): number {
+    return this.#foundedMs
   }
 
   get(id: MemberId): ClusterMember | undefined {
@@ -135,7 +143,8 @@ export class Membership {
     this.#notify()
   }
 
-  setClusterVersion(version: string): void {
+  setClusterVersion(version: string, timeMs = 0): void {
+    if (this.#clusterVersion === '') this.#foundedMs = timeMs
     this.#clusterVersion = version
   }
 
@@ -152,6 +161,7 @@ export class Membership {
       members: this.members,
       removed: this.removedIds,
       clusterVersion: this.#clusterVersion,
+      ...(this.#foundedMs > 0 && { foundedMs: this.#foundedMs }),
     }
   }
 
@@ -184,10 +194,11 @@ export class Membership {
     this.#members.set(id, { ...member, ...fields })
   }
 
-  #fill({ members, removed, clusterVersion }: MembershipState): void {
+  #fill({ members, removed, clusterVersion, foundedMs = 0 }: MembershipState): void {
     for (const member of members) this.#members.set(member.id, member)
     for (const id of removed) this.#removed.add(id)
     this.#clusterVersion = clusterVersion
+    this.#foundedMs = foundedMs
   }
 
   #notify(change?: MembershipChange): void {

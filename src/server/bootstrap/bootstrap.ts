@@ -30,7 +30,7 @@ import type { ClusterMember, Membership } from '../apply/membership.ts'
 import { removedMessage, standAlone, type ForcePorts, type Survivor } from './forced-cluster.ts'
 import { FOUNDING_TERM, foundingEntries, unsettledEnd } from './founding-entries.ts'
 import type { ClusterIdentity, Origin } from './origin.ts'
-import { clientUrlsIn, membershipAtEnd } from '../apply/log-membership.ts'
+import { clientUrlsIn, membershipAtEnd, setFirstVersion } from '../apply/log-membership.ts'
 import { entriesAfter, survivorAtEnd } from './log-revision.ts'
 import { RecountingBackend } from '../snapshot/recounting-backend.ts'
 import { loadCheck } from '../heap-check.ts'
@@ -152,6 +152,7 @@ function membersIfPublished(checkpoint: Checkpoint, log: RecoveredLog): Membersh
   const { memberId } = checkpoint
   const committed = log.entries.filter(({ index }) => index <= log.hardState.commit)
   const membership = membershipAtEnd(checkpoint, committed)
+  setFirstVersion(membership, committed)
   const isInCheckpoint = membership.get(memberId)?.clientUrls[0] !== undefined
   return isInCheckpoint || clientUrlsIn(checkpoint, committed).has(memberId)
     ? membership

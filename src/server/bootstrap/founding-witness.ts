@@ -20,6 +20,8 @@ export interface FoundingState {
   readonly offer?: SeedOffer | undefined
   /** Set if this process is the first to start from a restored directory. */
   readonly restoredHash?: number | undefined
+  /** Set once this member has published itself, and so has all earlier members' entries. */
+  readonly foundedMs?: number | undefined
 }
 
 /**
@@ -70,6 +72,8 @@ export class FoundingWitness {
   answer(question: FounderQuestion): NewcomerAnswer {
     const state = this.#state()
     const isSame = state?.clusterId === question.clusterId
+    if (question.type === 'founded')
+      return { type: 'founded', foundedMs: isSame ? (state.foundedMs ?? 0) : 0 }
     if (question.type === 'restored') {
       const own = isSame ? state.restoredHash : undefined
       return { type: 'restored', differs: own !== undefined && own !== question.restoredHash }

@@ -1,84 +1,71 @@
 /**
- * Detects that the other members have lost a history that this one has. A majority that has lost
- * its disks founds its cluster again with the same ids, and Raft cannot tell the two logs apart.
+ * Detects a peer that has lost this member's history. A majority that has lost its disks founds its
+ * cluster again with the same ids, and Raft cannot tell the two logs apart. Such a peer:
  *
- * Every member publishes its client URLs through the log. So a majority that has never heard of a
- * committed publication belongs to another history. Its members are new processes, so this member
- * asks whenever a connection is made, before any message passes through it.
+ * - does not know that this member has ever run, although every member publishes its client URLs
+ *   through the log. A peer that has been down since before that does not know it either.
+ * - has another founding time. Release 0.11.0 neither keeps that time nor understands the
+ *   question, so it is asked second.
+ *
+ * The peer is a new process, so this member checks each new connection before it is used.
  */
 
 import { LOST_HISTORY } from '../../base/damage.ts'
 import type { MemberId } from '../../raft/types.ts'
 import type { Membership } from '../apply/membership.ts'
-import { hasStarted, type QueryCluster, type RemoteCluster } from './origin.ts'
+import { hasStarted, type QueryCluster } from './origin.ts'
+import type { AskAsNewcomer } from './rejoin.ts'
 
-export interface QueryPorts {
+export interface HistoryCheckPorts {
   readonly query: QueryCluster
+  readonly ask: AskAsNewcomer | undefined
   /** Waits for an election timeout. */
   readonly pause: () => Promise<void>
-}
-
-/** A member may have the publication in its log, and applies it once it has a leader again. */
-const ROUNDS = 5
-const QUERY_TIMEOUT_MS = 1000
-
-export interface HistoryCheckPorts extends QueryPorts {
   /** Returns the committed members, if they include this one's publication. */
   readonly publishedIn: () => Membership | undefined
   readonly onLost: (error: Error) => void
 }
 
-/** Returns a check that resolves unless the history is lost. Concurrent callers share one run. */
-export function historyCheck(self: MemberId, ports: HistoryCheckPorts): () => Promise<void> {
-  let running: Promise<void> | undefined
-  const run = async (): Promise<void> => {
-    const membership = ports.publishedIn()
-    if (!membership || !(await isForgotten(self, membership, ports))) return
+/** After an upgrade, only the peer may know the founding time. The rounds let it catch up. */
+const ROUNDS = 5
+const TIMEOUT_MS = 2000
+
+/** Returns a check that resolves unless the peer is lost. Callers for one peer share a run. */
+export function historyCheck(
+  self: MemberId,
+  ports: HistoryCheckPorts,
+): (peer: MemberId) => Promise<void> {
+  const running = new Map<MemberId, Promise<void>>()
+  const run = async (peer: MemberId): Promise<void> => {
+    for (let round = 0; round < ROUNDS; round++) {
+      if (round > 0) await ports.pause()
+      if (!(await isStranger(self, peer, ports))) return
+    }
     ports.onLost(new Error(LOST_HISTORY))
     await new Promise(() => undefined)
   }
-  return () => (running ??= run().finally(() => (running = undefined)))
-}
-
-/**
- * Whether a majority has started the cluster again. Call it only if this member's publication is
- * committed. A healthy member ends the wait with its first answer.
- */
-export async function isForgotten(
-  self: MemberId,
-  membership: Membership,
-  { query, pause }: QueryPorts,
-): Promise<boolean> {
-  for (let round = 0; round < ROUNDS; round++) {
-    if (round > 0) await pause()
-    if (!(await isDeniedByMajority(self, membership, query))) return false
+  return (peer) => {
+    const check = running.get(peer) ?? run(peer).finally(() => running.delete(peer))
+    running.set(peer, check)
+    return check
   }
-  return true
 }
 
-function isDeniedByMajority(
+async function isStranger(
   self: MemberId,
-  { clusterId, voters }: Membership,
-  query: QueryCluster,
+  peer: MemberId,
+  { query, ask, publishedIn }: HistoryCheckPorts,
 ): Promise<boolean> {
-  const others = voters.filter(({ id }) => id !== self)
-  const denies = async (url: string): Promise<boolean> => {
-    const answer = await query(url, QUERY_TIMEOUT_MS)
-    return answer.ok && answer.cluster.clusterId === clusterId && awaits(answer.cluster, self)
+  const own = publishedIn()
+  if (own === undefined) return false
+  const { clusterId } = own
+  const isStrangerAt = async (url: string): Promise<boolean> => {
+    const described = await query(url, TIMEOUT_MS)
+    if (!described.ok || !hasStarted(described.cluster)) return false
+    const { members, removed = [] } = described.cluster
+    if (removed.includes(self) || members.find(({ id }) => id === self)?.clientUrls[0]) return false
+    const answer = await ask?.(url, { type: 'founded', clusterId }, TIMEOUT_MS)
+    return answer?.type === 'founded' && ![0, own.foundedMs].includes(answer.foundedMs)
   }
-  return new Promise((resolve) => {
-    let possible = others.length
-    const isMajority = (): boolean => possible * 2 > voters.length
-    if (!isMajority()) return resolve(false)
-    const asked = others.map(async ({ peerUrls }) => {
-      if (!(await Promise.all(peerUrls.map(denies))).includes(true)) possible--
-      if (!isMajority()) resolve(false)
-    })
-    void Promise.all(asked).then(() => resolve(isMajority()))
-  })
-}
-
-/** Whether the cluster runs, and still waits for the member's first start. */
-function awaits(cluster: RemoteCluster, id: MemberId): boolean {
-  return hasStarted(cluster) && cluster.members.some((one) => one.id === id && !one.clientUrls[0])
+  return (await Promise.all(own.get(peer)?.peerUrls.map(isStrangerAt) ?? [])).includes(true)
 }

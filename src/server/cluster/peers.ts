@@ -141,10 +141,13 @@ export class Peers implements TransportEvents {
     return this.#sender.diskWaitMs
   }
 
-  /** The applied members, once they include this one's publication of its client URLs. */
+  /** The applied members, once they include this one's client URLs and the cluster's version. */
   get publishedIn(): Membership | undefined {
     const { applier, memberId } = this.#ports
-    return applier.membership.get(memberId)?.clientUrls[0] ? applier.membership : undefined
+    const { membership } = applier
+    return membership.get(memberId)?.clientUrls[0] && membership.clusterVersion
+      ? membership
+      : undefined
   }
 
   activeSinceMs(id: MemberId): number | undefined {

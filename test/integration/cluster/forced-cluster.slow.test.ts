@@ -1,6 +1,6 @@
 /** --force-new-cluster on more members than one, and for longer than one start. */
 
-import { rmSync } from 'node:fs'
+import { cpSync, renameSync, rmSync } from 'node:fs'
 import { afterAll, describe, expect, it, type TestContext } from 'vitest'
 import { readyToServe, type ProcessCluster } from '../../support/processes/cluster.ts'
 import type { ClusterMember } from '../../support/processes/cluster-member.ts'
@@ -48,12 +48,14 @@ describe.concurrent(FORCE, () => {
   })
 
   it.for([
-    ['stopped', 'follower'],
-    ['frozen', 'follower'],
-    ['frozen', 'leader'],
+    ['stopped', 'follower', 'both run'],
+    ['frozen', 'follower', 'both run'],
+    ['frozen', 'leader', 'both run'],
+    ['frozen', 'leader', 'one is down'],
+    ['stopped', 'follower', 'one is down'],
   ])(
-    'saves the data of a %s %s whose peers have founded the cluster again',
-    async ([state, role], test) => {
+    'saves the data of a %s %s whose peers have founded the cluster again (%s)',
+    async ([state, role, outage], test) => {
       const cluster = await bed.startCluster({ test })
       const leader = await cluster.leader()
       const survivor = cluster.members.find((one) => (one === leader) === (role === 'leader'))!
@@ -70,10 +72,13 @@ describe.concurrent(FORCE, () => {
       // The new history is longer, so Raft would append its end to the old one.
       for (let i = 0; i < 10; i++) await others[0]!.ok('KV.Put', { key: Buffer.from('later') })
 
+      if (outage === 'one is down') await others[1]!.kill9()
       if (state === 'frozen') survivor.resume()
       else survivor.relaunch()
       await survivor.exited()
       expect(survivor.output).toMatch(/have lost data that this member has.* --force-new-cluster/)
+      if (outage === 'one is down') others[1]!.relaunch()
+      await Promise.all(others.map((member) => readyToServe(member)))
       for (const member of others) await member.ok('KV.Put', { key: Buffer.from('unharmed') })
       await Promise.all(others.map((member) => member.kill9()))
       force(survivor)
@@ -82,6 +87,36 @@ describe.concurrent(FORCE, () => {
       expect(await survivor.ok('KV.Range', all)).toMatchObject({ count: '1', kvs: [{ key }] })
     },
   )
+
+  it('saves the data of a member whose peers have gone back in time, and elected a leader', async (test) => {
+    const cluster = await stoppedCluster(test)
+    const [survivor, others] = [cluster.member(0), cluster.members.slice(1)]
+    const copyOf = ({ dataDirectory }: ClusterMember): string => `${dataDirectory}.copy`
+    for (const one of others) cpSync(one.dataDirectory, copyOf(one), { recursive: true })
+    for (const member of cluster.members) member.relaunch()
+    await expectOneCluster(cluster)
+    const key = Buffer.from('only copy')
+    for (let i = 0; i < 10; i++) await survivor.ok('KV.Put', { key })
+    const { term } = await survivor.status()
+    await stopAll(cluster)
+    for (const one of others) {
+      rmSync(one.dataDirectory, { recursive: true })
+      renameSync(copyOf(one), one.dataDirectory)
+    }
+    // With equal terms, the two logs would look alike.
+    do {
+      await Promise.all(others.map((member) => member.kill9()))
+      for (const member of others) member.relaunch()
+      await Promise.all(others.map((member) => readyToServe(member)))
+    } while ((await others[0]!.status()).term <= term)
+
+    survivor.relaunch()
+    await survivor.waitForOutput(/have lost data that this member has.* --force-new-cluster/)
+    await stopAll(cluster)
+    force(survivor)
+    await readyToServe(survivor)
+    expect((await survivor.ok('KV.Range', { key }))['count']).toBe('1')
+  })
 
   it('works again after a start without it', async (test) => {
     const cluster = await stoppedCluster(test, [FORCE])

@@ -1,44 +1,60 @@
-/** A starting member asks the others whether they know that it has run. */
+/** A member checks whether a peer belongs to a cluster that was founded again without it. */
 
 import { expect, test } from 'vitest'
 import { Membership } from '../../../src/server/apply/membership.ts'
-import { isForgotten } from '../../../src/server/bootstrap/lost-history.ts'
-import type { ClusterAnswer } from '../../../src/server/bootstrap/origin.ts'
+import { historyCheck } from '../../../src/server/bootstrap/lost-history.ts'
 
-type Reply = 'knows' | 'denies' | 'is new' | 'is foreign' | 'is down' | 'hangs' | 'catches up'
-
-/** Asks as member 0. Each of the others has its number as its id and URL. */
-function ask(replies: readonly Reply[]): Promise<boolean> {
-  const membersOf = (hasRun: (id: number) => boolean) =>
-    Array.from({ length: replies.length + 1 }, (_, id) => ({
-      ...{ id: `${id}`, name: '', peerUrls: [`${id}`], isLearner: false },
-      clientUrls: hasRun(id) ? ['url'] : [],
-    }))
-  let pauses = 0
-  const query = async (url: string): Promise<ClusterAnswer> => {
-    const reply = replies[Number(url) - 1]
-    if (reply === 'hangs') return new Promise(() => undefined)
-    if (reply === 'is down') return { ok: false, reason: '' }
-    const knows = reply === 'knows' || (reply === 'catches up' && pauses === 3)
-    const members = membersOf((id) => (id === 0 ? knows : reply !== 'is new'))
-    return { ok: true, cluster: { clusterId: reply === 'is foreign' ? 'other' : 'own', members } }
-  }
-  const own = { members: membersOf(() => true), removed: [], clusterVersion: '' }
-  return isForgotten('0', new Membership('own', own), { query, pause: async () => void pauses++ })
+interface Peer {
+  /** The round from which it knows that the asker has run. */
+  readonly knowsFrom?: number
+  readonly hasStarted?: boolean
+  readonly isDown?: boolean
+  readonly removed?: string[]
+  /** Undefined for a release that does not understand the question. */
+  readonly foundedMs?: number
 }
 
-test.for<readonly [readonly Reply[], boolean]>([
-  [['denies', 'denies'], true],
-  [['denies', 'denies', 'denies', 'knows'], true],
-  [[], false],
-  [['denies'], false],
-  [['denies', 'knows'], false],
-  [['denies', 'is down'], false],
-  [['denies', 'is new'], false],
-  [['denies', 'is foreign'], false],
-  [['denies', 'catches up'], false],
-  [['hangs', 'knows'], false],
-  [['denies', 'denies', 'knows', 'knows'], false],
-])('with the replies %j, a member is forgotten: %s', async ([replies, expected]) => {
-  expect(await ask(replies)).toBe(expected)
-})
+/** The member `a` checks its peer `b`. Resolves with whether it exits. */
+function exits(ownFoundedMs: number, peer: Peer): Promise<boolean> {
+  const { knowsFrom = Infinity, hasStarted = true, isDown = false, foundedMs, removed = [] } = peer
+  const membersOf = (...haveRun: boolean[]) =>
+    ['a', 'b'].map((id, at) => ({
+      ...{ id, name: '', peerUrls: [id], isLearner: false },
+      clientUrls: haveRun[at] ? ['url'] : [],
+    }))
+  const state = { members: membersOf(true, true), removed: [], clusterVersion: '3.7.0' }
+  let round = 0
+  return new Promise((resolve) => {
+    const check = historyCheck('a', {
+      query: async () => {
+        const members = membersOf(round >= knowsFrom, hasStarted)
+        return isDown
+          ? { ok: false, reason: '' }
+          : { ok: true, cluster: { clusterId: 'c', members, removed } }
+      },
+      ask: async () => (foundedMs === undefined ? undefined : { type: 'founded', foundedMs }),
+      pause: async () => void round++,
+      publishedIn: () => new Membership('c', { ...state, foundedMs: ownFoundedMs }),
+      onLost: () => resolve(true),
+    })
+    void check('b').then(() => resolve(false))
+  })
+}
+
+test.for<readonly [number, Peer, boolean]>([
+  [1, { foundedMs: 2 }, true],
+  [0, { foundedMs: 2 }, true],
+  [1, { foundedMs: 1 }, false],
+  [1, { foundedMs: 0 }, false],
+  [1, {}, false],
+  [0, { foundedMs: 2, knowsFrom: 0 }, false],
+  [0, { foundedMs: 2, knowsFrom: 3 }, false],
+  [1, { foundedMs: 2, hasStarted: false }, false],
+  [0, { foundedMs: 2, removed: ['a'] }, false],
+  [1, { foundedMs: 2, isDown: true }, false],
+])(
+  'a member with the founding time %i and the peer %j exits: %s',
+  async ([own, peer, expected]) => {
+    expect(await exits(own, peer)).toBe(expected)
+  },
+)

@@ -20,7 +20,6 @@ import {
 import { signatureOf } from '../../../../src/recovery/repository/signature.ts'
 import { bootstrap, type Bootstrapped } from '../../../../src/server/bootstrap/bootstrap.ts'
 import { isStillNew, restoredHashOf } from '../../../../src/server/bootstrap/founding-witness.ts'
-import { historyCheck } from '../../../../src/server/bootstrap/lost-history.ts'
 import { identityBySettings } from '../../../../src/server/bootstrap/origin.ts'
 import { PeerGateway } from '../../../../src/server/cluster/peer-gateway.ts'
 import { MemberServer } from '../../../../src/server/server.ts'
@@ -117,13 +116,6 @@ export class MemberRun {
     const gateway = this.#listen()
     const difference = await this.#search.compareRestores(checkpoint)
     if (difference !== undefined) return difference
-    // The simulated network has no handshakes, so only a start checks the history.
-    await historyCheck(checkpoint.memberId, {
-      query: this.#ports.query,
-      pause: () => process.sleep(this.#parts.config.electionTimeoutMs),
-      publishedIn: () => booted.member.publishedIn,
-      onLost: ({ message }) => this.#parts.onExit(message),
-    })()
     const server = this.#newServer(storage, booted.member, gateway)
     server.view.onCommit((commit) => generation.onCommit(commit, stage.nowMs))
     gateway.open(server.peers)
