@@ -287,7 +287,7 @@ describe('choices', () => {
     ['log-format', 'xml', 'expected one of auto, json, console'],
     ['metrics', 'all', 'expected one of basic, extensive'],
     ['initial-cluster-state', 'maybe', 'expected one of new, existing'],
-    ['auto-compaction-mode', 'hourly', 'expected one of periodic, revision'],
+    ['auto-compaction-mode', 'hourly', 'expected one of periodic, revision, space'],
     ['pre-vote', 'yes', 'expected true or false'],
     ['max-learners', '-1', 'expected 0 or more'],
     ['max-txn-ops', '-1', 'expected 0 or more'],

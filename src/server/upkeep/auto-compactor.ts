@@ -12,7 +12,7 @@
 import type { LogFields, Logger } from '../../base/ports.ts'
 import type { AutoCompaction } from '../../config/retention.ts'
 import { inBackground } from '../job.ts'
-import type { Schedule } from './compaction-schedule.ts'
+import type { CompactionSchedule } from './compaction-schedule.ts'
 import { SpaceSchedule, type SpacePorts } from './space-schedule.ts'
 
 /** The error 'compacted' means that someone else compacted first, which counts as success. */
@@ -34,7 +34,7 @@ const HOUR_MS = 60 * 60 * 1000
 const SAMPLES_PER_INTERVAL = 10
 
 export class AutoCompactor {
-  readonly #schedule: Schedule
+  readonly #schedule: CompactionSchedule
   readonly #ports: AutoCompactorPorts
   #nowMs = 0
   #nextCheckMs: number | undefined
@@ -106,7 +106,7 @@ export class AutoCompactor {
   }
 }
 
-class RevisionSchedule implements Schedule {
+class RevisionSchedule implements CompactionSchedule {
   readonly mode = 'revision'
   readonly checkIntervalMs = REVISION_INTERVAL_MS
   readonly fields: LogFields
@@ -132,7 +132,7 @@ class RevisionSchedule implements Schedule {
   }
 }
 
-class PeriodicSchedule implements Schedule {
+class PeriodicSchedule implements CompactionSchedule {
   readonly mode = 'periodic'
   readonly checkIntervalMs: number
   readonly fields: LogFields

@@ -3,7 +3,7 @@
 import type { LogFields } from '../../base/ports.ts'
 import type { AutoCompaction } from '../../config/retention.ts'
 
-export interface Schedule {
+export interface CompactionSchedule {
   readonly mode: AutoCompaction['mode']
   readonly checkIntervalMs: number
   readonly fields: LogFields

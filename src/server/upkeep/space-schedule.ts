@@ -11,7 +11,7 @@ import type { KeyRange } from '../../base/key-range.ts'
 import type { Clock, LogFields } from '../../base/ports.ts'
 import type { LiveSize } from '../../mvcc/live-size.ts'
 import type { Store } from '../../mvcc/store.ts'
-import type { Schedule } from './compaction-schedule.ts'
+import type { CompactionSchedule } from './compaction-schedule.ts'
 
 export interface SpaceLimit {
   readonly range: KeyRange
@@ -41,7 +41,7 @@ const CHECK_MS = 5000
 const REST = 50
 const SAMPLES_PER_RETENTION = 30
 
-export class SpaceSchedule implements Schedule {
+export class SpaceSchedule implements CompactionSchedule {
   readonly mode = 'space'
   readonly fields: LogFields
   checkIntervalMs: number

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { keyFromText, type Key } from '../../../../src/base/key.ts'
 import {
   decodeWatchResponse,
@@ -394,6 +394,9 @@ describe('under more writes in each turn than a queue holds', () => {
   })
 
   test('a client that is far behind catches up in one scan of the store', async () => {
+    // On a busy machine, the feeder's patience with a client could run out within one turn.
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    onTestFinished(() => void vi.useRealTimers())
     const setting = new Setting()
     for (let i = 0; i < 200; i++) setting.put(VALUE)
     const scans = vi.spyOn(setting.store, 'history')
