@@ -17,6 +17,7 @@ export const REPEATABLE: ReadonlySet<string> = new Set(
     .flatMap(([service, methods]) => methods.map((name) => `/etcdserverpb.${service}/${name}`))
     .concat('/usagepb.Usage/Quotas', '/usagepb.Usage/AwaitQuotas', '/clientspb.Clients/List')
     .concat('/historypb.History/RevisionAt', '/historypb.History/Changes', '/historypb.Stamps/List')
+    .concat('/loginpb.Login/Passwordless')
     .concat(
       ['Check', 'AwaitSchemas', 'Schemas', 'Watchers'].map(
         (name) => `/settingspb.Settings/${name}`,

@@ -9,6 +9,7 @@ import { STATUS } from '../../rpc/status.ts'
 import { splitLogin } from '../client-options.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print } from '../output.ts'
+import { passwordlessUsers } from '../rights/rights.ts'
 import { callAndPrint } from './request.ts'
 import { get as getRole } from './roles.ts'
 
@@ -59,6 +60,12 @@ export async function changePassword(
   const password = await readNewPassword(invocation)
   const [name] = invocation.args
   const { user } = invocation.options
+  // The server would accept the password, as etcd does, and never use it.
+  if (user?.name !== name && (await passwordlessUsers(invocation.client))?.has(name)) {
+    throw new Error(
+      `${name} was added without a password; to give it one, delete it and add it again`,
+    )
+  }
   try {
     await callAndPrint(invocation, auth.userChangePassword, { name, password }, 'Password updated')
   } catch (denial) {
@@ -79,11 +86,15 @@ async function readNewPassword({
   flags,
   input,
 }: Invocation<[user: string], PasswordFlags>): Promise<string> {
-  // etcdctl reads only the first word, and a script's later logins depend on that.
   const password = flags.interactive
     ? await input.password(`Password of ${name}: `)
-    : /\S+/.exec(await input.line())?.[0]
+    : (await input.line()).trim()
   if (!password) throw new UsageError('the password is empty')
+  if (!flags.interactive && /\s/.test(password)) {
+    throw new UsageError(
+      'the password has a space, where etcdctl would cut it; type it without --interactive=false',
+    )
+  }
   if (!flags.interactive) return password
   const repeated = await input.password(`Type password of ${name} again for confirmation: `)
   if (repeated !== password) throw new UsageError('the passwords do not match')

@@ -9,19 +9,21 @@ import { ROOT_ROLE } from '../../auth/auth-store.ts'
 import { counted } from '../../base/amounts.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
+import { passwordOfFile } from '../../client/secret-sources.ts'
 import { visibleName } from '../../config/texts.ts'
 import { textOfFile } from '../../transfer/file-text.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { confirm } from '../question.ts'
 import { fileOfRights, rightsOfFile } from './rights-file.ts'
-import { goalOf, stepsOf, type RightsStep } from './rights-plan.ts'
+import { goalOf, losesPassword, stepsOf, type RightsStep } from './rights-plan.ts'
 import { readRights, type Rights } from './rights.ts'
 
 interface ApplyFlags {
   readonly prune?: boolean
   readonly force?: boolean
   readonly passwords?: string
+  readonly exactPasswords?: boolean
   readonly dryRun?: boolean
   readonly yes?: boolean
 }
@@ -31,11 +33,13 @@ type RightsInvocation = Invocation<[file: string], ApplyFlags>
 const BYTES_MAX = 8 * 1024 * 1024
 const EXIT_CHANGED = 4
 const EXPORT_NOTE =
-  '# A cluster does not report "noPassword". Add it to the users who have no password.'
+  '# This server does not report "noPassword". Add it to the users who have no password.'
 const VERBS = { '+': 'add', '~': 'change', '-': 'remove' }
 
 export async function exportRights({ client }: Invocation): Promise<void> {
-  print([EXPORT_NOTE, fileOfRights(await readRights(client)).trimEnd()])
+  const rights = await readRights(client)
+  const isIncomplete = [...rights.users.values()].some((one) => one.noPassword === undefined)
+  print([...(isIncomplete ? [EXPORT_NOTE] : []), fileOfRights(rights).trimEnd()])
 }
 
 export async function diffRights(invocation: RightsInvocation): Promise<number> {
@@ -61,7 +65,7 @@ export async function applyRights(invocation: RightsInvocation): Promise<number>
   }
   const now = await readRights(client)
   const goal = checkedGoal(now, file, flags.prune === true)
-  const steps = stepsOf(now, goal, await passwordsOf(flags.passwords, now, goal))
+  const steps = stepsOf(now, goal, await passwordsOf(flags, now, goal))
   printPreview(steps)
   if (stepsOf(goal, goalOf(goal, file, true)).length > 0)
     warn('the cluster has more than the file; to remove that, add --prune')
@@ -111,7 +115,9 @@ function checkedGoal(now: Rights, file: Rights, prunes: boolean): Rights {
 /** Only the server knows which user a certificate or a token names, so that may be any of them. */
 function refuseLockOut({ options, flags }: RightsInvocation, now: Rights, goal: Rights): void {
   const isAdmin = ({ users }: Rights, name: string) => users.get(name)?.roles.includes(ROOT_ROLE)
-  const demoted = [...now.users.keys()].filter((name) => isAdmin(now, name) && !isAdmin(goal, name))
+  const demoted = [...now.users.keys()].filter(
+    (name) => isAdmin(now, name) && (!isAdmin(goal, name) || losesPassword(now, goal, name)),
+  )
   const own = options.user?.name
   if (own && demoted.includes(own)) {
     throw new Error(
@@ -147,9 +153,8 @@ async function readRightsFile({ args: [path], input }: RightsInvocation): Promis
   }
 }
 
-/** A password is its whole file, so that it equals the variable from the same Kubernetes secret. */
 async function passwordsOf(
-  folder: string | undefined,
+  { passwords: folder, exactPasswords }: ApplyFlags,
   now: Rights,
   goal: Rights,
 ): Promise<Map<string, string>> {
@@ -158,9 +163,11 @@ async function passwordsOf(
   const files = await readdir(folder)
   for (const [name, { noPassword }] of goal.users) {
     if (noPassword || now.users.has(name)) continue
-    const password = files.includes(name) ? String(await readLimited(join(folder, name))) : ''
+    const path = join(folder, name)
+    const read = async () =>
+      exactPasswords ? String(await readLimited(path)) : passwordOfFile(path)
+    const password = files.includes(name) ? await read() : ''
     if (password === '') throw new UsageError(`${folder} has no password for the new user ${name}`)
-    if (password.endsWith('\n')) warn(`Warning: the password of ${name} ends with a line break`)
     passwords.set(name, password)
   }
   return passwords

@@ -20,9 +20,13 @@ export function fileOfRights({ roles, users }: Rights): string {
     [...byRange(permissions).values()].map(entryOf)
   const document = new Map<string, unknown>([
     ['roles', new Map([...roles].map(([name, permissions]) => [name, entriesOf(permissions)]))],
-    ['users', new Map([...users].map(([name, user]) => [name, new Map(Object.entries(user))]))],
+    ['users', new Map([...users].map(([name, user]) => [name, fieldsOfUser(user)]))],
   ])
   return yaml.dump(document, { schema: SCHEMA, lineWidth: -1, noRefs: true, flowLevel: 3 })
+}
+
+function fieldsOfUser({ roles, noPassword }: UserRights): Map<string, unknown> {
+  return new Map(Object.entries({ roles, ...(noPassword && { noPassword }) }))
 }
 
 /** Also takes the chart's whole values file. Throws a FileError that names the place. */

@@ -24,7 +24,7 @@ interface Phases {
 
 /**
  * Returns the rights that the cluster has after an apply. Pruning spares the user root, its role
- * root, and that role itself.
+ * root, its password, and that role itself.
  */
 export function goalOf(now: Rights, file: Rights, prunes: boolean): Rights {
   const roles = new Map([...now.roles].filter(([name]) => !prunes || name === ROOT_ROLE))
@@ -37,9 +37,17 @@ export function goalOf(now: Rights, file: Rights, prunes: boolean): Rights {
   if (prunes && root) users.set(ROOT_USER, { roles: root.roles.filter((one) => one === ROOT_ROLE) })
   for (const [name, user] of file.users) {
     const kept = users.get(name)?.roles ?? []
-    users.set(name, { ...user, roles: [...new Set([...kept, ...user.roles])] })
+    const keepsPassword =
+      now.users.get(name)?.noPassword === false && (!prunes || name === ROOT_USER)
+    const all = [...new Set([...kept, ...user.roles])]
+    users.set(name, { ...user, roles: all, ...(keepsPassword && { noPassword: false }) })
   }
   return { roles, users }
+}
+
+/** Whether a user has a password that must go. Only deleting the user removes it. */
+export function losesPassword(now: Rights, goal: Rights, name: string): boolean {
+  return now.users.get(name)?.noPassword === false && goal.users.get(name)?.noPassword === true
 }
 
 /** `passwords` has those of new users. A new user who lacks one gets one that nobody knows. */
@@ -56,13 +64,14 @@ export function stepsOf(
 function userSteps(now: Rights, goal: Rights, passwords: ReadonlyMap<string, string>): Phases {
   const taking = [...now.users].flatMap(([name, { roles }]) => {
     const kept = goal.users.get(name)?.roles
-    if (kept === undefined) return [step(`- user ${name}`, (auth) => auth.userDelete({ name }))]
+    if (kept === undefined || losesPassword(now, goal, name))
+      return [step(`- user ${name}`, (auth) => auth.userDelete({ name }))]
     return without(roles, kept).map((role) =>
       step(`- user ${name}: role ${role}`, (auth) => auth.userRevokeRole({ name, role })),
     )
   })
   const giving = [...goal.users].flatMap(([user, { roles, noPassword = false }]) => {
-    const held = now.users.get(user)?.roles
+    const held = losesPassword(now, goal, user) ? undefined : now.users.get(user)?.roles
     const grants = without(roles, held ?? []).map((role) =>
       step(`+ user ${user}: role ${role}`, (auth) => auth.userGrantRole({ user, role })),
     )

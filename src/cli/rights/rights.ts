@@ -1,11 +1,14 @@
 /** The roles and users of a cluster or of a file. */
 
+import { hasCode } from '../../client/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { Permission_Type, type Permission } from '../../codec/generated/authpb.ts'
+import { LoginService } from '../../codec/generated/loginpb.ts'
+import { STATUS } from '../../rpc/status.ts'
 
 export interface UserRights {
   readonly roles: readonly string[]
-  /** Counts only when the user is created. A cluster neither reports nor changes it. */
+  /** Undefined if the server does not report it, as etcd does not. */
   readonly noPassword?: boolean
 }
 
@@ -17,14 +20,32 @@ export interface Rights {
 /** The names of the access types, by their number in the protocol. */
 export const ACCESS_NAMES = ['read', 'write', 'readwrite'] as const
 
-export async function readRights({ auth }: EtcdClient): Promise<Rights> {
+/** Returns undefined if the server does not report them. */
+export async function passwordlessUsers(
+  client: EtcdClient,
+): Promise<ReadonlySet<string> | undefined> {
+  try {
+    return new Set((await client.service(LoginService).passwordless({})).users)
+  } catch (error) {
+    if (hasCode(error, STATUS.UNIMPLEMENTED)) return undefined
+    throw error
+  }
+}
+
+export async function readRights(client: EtcdClient): Promise<Rights> {
+  const { auth } = client
+  const passwordless = await passwordlessUsers(client)
   const roles = (await auth.roleList({})).roles.map(
     async (role) => [role, (await auth.roleGet({ role })).perm] as const,
   )
   const rolesByName = new Map(await Promise.all(roles))
-  const users = (await auth.userList({})).users.map(
-    async (name) => [name, { roles: (await auth.userGet({ name })).roles }] as const,
-  )
+  const users = (await auth.userList({})).users.map(async (name) => {
+    const { roles: held } = await auth.userGet({ name })
+    return [
+      name,
+      { roles: held, ...(passwordless && { noPassword: passwordless.has(name) }) },
+    ] as const
+  })
   return { roles: rolesByName, users: new Map(await Promise.all(users)) }
 }
 

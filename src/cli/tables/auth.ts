@@ -61,7 +61,7 @@ export const AUTH_COMMANDS: CommandTable = {
       apply: {
         summary: 'Give the cluster the roles and users of a file',
         details:
-          'Shows the difference, asks, and makes the changes. It never changes a password. After an interruption, run it again.',
+          'Shows the difference, asks, and makes the changes. It sets only the passwords of new users. After an interruption, run it again.',
         args: [FILE],
         flags: [
           {
@@ -76,6 +76,10 @@ export const AUTH_COMMANDS: CommandTable = {
             syntax: '--passwords <folder>',
             help: "passwords of new users, each in a file with the user's name",
             kind: 'folder',
+          },
+          {
+            syntax: '--exact-passwords',
+            help: "keep a password file's final line break, as a Kubernetes variable does",
           },
           { syntax: '--dry-run', help: 'only show the difference' },
           { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },

@@ -666,6 +666,8 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [3, 'password', 'string'],
   ],
   'loginpb.OwnPasswordResponse': [],
+  'loginpb.PasswordlessRequest': [],
+  'loginpb.PasswordlessResponse': [[1, 'users', 'string', 'repeated']],
   'standbypb.StatusRequest': [
     [1, 'with_leases', 'bool'],
     [2, 'with_users', 'bool'],
@@ -954,6 +956,7 @@ export const METHOD_TYPES: Readonly<Record<string, readonly [string, string]>> =
   '/loginpb.Login/Finish': ['loginpb.FinishRequest', 'loginpb.IssuedTokens'],
   '/loginpb.Login/Renew': ['loginpb.RenewRequest', 'loginpb.IssuedTokens'],
   '/loginpb.Login/ChangePassword': ['loginpb.OwnPasswordRequest', 'loginpb.OwnPasswordResponse'],
+  '/loginpb.Login/Passwordless': ['loginpb.PasswordlessRequest', 'loginpb.PasswordlessResponse'],
   '/standbypb.Standby/Status': ['standbypb.StatusRequest', 'standbypb.StandbyStatus'],
   '/standbypb.Standby/Append': ['standbypb.AppendRequest', 'standbypb.StandbyStatus'],
   '/standbypb.Standby/SetUsers': ['standbypb.SetUsersRequest', 'standbypb.StandbyStatus'],

@@ -38,6 +38,11 @@ export const LoginService = {
     codec: { decode: decodeOwnPasswordRequest, encode: encodeOwnPasswordResponse },
     client: { encode: encodeOwnPasswordRequest, decode: decodeOwnPasswordResponse },
   },
+  passwordless: {
+    path: '/loginpb.Login/Passwordless',
+    codec: { decode: decodePasswordlessRequest, encode: encodePasswordlessResponse },
+    client: { encode: encodePasswordlessRequest, decode: decodePasswordlessResponse },
+  },
 } as const
 
 export type IssuersRequest = Readonly<Record<never, never>>
@@ -725,6 +730,96 @@ export function encodeOwnPasswordResponse(message: OwnPasswordResponseInput): Ui
   const size = sizeOfOwnPasswordResponse(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeOwnPasswordResponse(buffer, size, message))
+}
+
+export type PasswordlessRequest = Readonly<Record<never, never>>
+
+export type PasswordlessRequestInput = Readonly<Record<never, never>>
+
+export function readPasswordlessRequest(reader: Reader): PasswordlessRequest {
+  while (reader.pos < reader.end) reader.skip(reader.tag())
+  return {}
+}
+
+export function sizeOfPasswordlessRequest(_message: PasswordlessRequestInput): number {
+  return 0
+}
+
+export function writePasswordlessRequest(
+  _buffer: Buffer,
+  end: number,
+  _message: PasswordlessRequestInput,
+): number {
+  return end
+}
+
+export function decodePasswordlessRequest(bytes: Uint8Array): PasswordlessRequest {
+  return readPasswordlessRequest(new Reader(bytes))
+}
+
+export function encodePasswordlessRequest(message: PasswordlessRequestInput): Uint8Array {
+  const size = sizeOfPasswordlessRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writePasswordlessRequest(buffer, size, message))
+}
+
+export interface PasswordlessResponse {
+  readonly users: readonly string[]
+}
+
+export interface PasswordlessResponseInput {
+  users?: readonly string[] | undefined
+}
+
+export function readPasswordlessResponse(reader: Reader): PasswordlessResponse {
+  const users: string[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        users.push(reader.string())
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { users }
+}
+
+export function sizeOfPasswordlessResponse(message: PasswordlessResponseInput): number {
+  const { users } = message
+  let size = 0
+  if (users !== undefined) {
+    for (const value of users) size += 1 + sizeOfString(value)
+  }
+  return size
+}
+
+export function writePasswordlessResponse(
+  buffer: Buffer,
+  end: number,
+  message: PasswordlessResponseInput,
+): number {
+  const { users } = message
+  let pos = end
+  if (users !== undefined) {
+    for (let i = users.length - 1; i >= 0; i--) {
+      const value = users[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x0a
+    }
+  }
+  return pos
+}
+
+export function decodePasswordlessResponse(bytes: Uint8Array): PasswordlessResponse {
+  return readPasswordlessResponse(new Reader(bytes))
+}
+
+export function encodePasswordlessResponse(message: PasswordlessResponseInput): Uint8Array {
+  const size = sizeOfPasswordlessResponse(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writePasswordlessResponse(buffer, size, message))
 }
 
 /** The names of the package's services. */

@@ -407,7 +407,7 @@ const ACCESS: Step[] = [
   { run: 'user add root', stdin: 'secret\nsecret\n' },
   { run: 'user add typo', stdin: 'secret\nsecert\n' },
   { run: 'user add empty', stdin: '\n' },
-  { run: 'user add piped --interactive=false', stdin: ' two words\n' },
+  { run: 'user add piped --interactive=false', stdin: ' two \n' },
   ...[
     'user add a:b --new-user-password c:d',
     'user add cert --no-password',

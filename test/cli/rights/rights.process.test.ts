@@ -132,10 +132,37 @@ describe('on Quorate', () => {
     expect((await quorate('auth diff -', FILE)).code).toBe(0)
   })
 
+  test('noPassword is exported, and --prune takes a password away', async () => {
+    const file = FILE.replace('    roles: [shop]\n', '    roles: [shop]\n    noPassword: true\n')
+    expect((await quorate('auth diff -', file)).out).toContain(
+      '- user ann\n+ user ann (no password)',
+    )
+    expect((await apply(file, '--force')).err).toContain('add --prune')
+    expect((await quorate('get /shop/a', '', 'ann:ann-pw')).code).toBe(0)
+    await apply(file)
+    expect((await quorate('get /shop/a', '', 'ann:ann-pw')).code).toBe(1)
+    expect((await quorate('auth export')).out).toBe(file)
+    const passwd = await quorate('user passwd ann --interactive=false', 'pw')
+    expect(passwd.err).toContain('was added without a password')
+    await quorate('user delete ann')
+  })
+
+  test("a password file's final line break is no part of the password", async () => {
+    writeFileSync(join(folder, 'eve'), 'eve-pw\r\n')
+    await apply('users: { eve: { roles: [shop] } }', `--passwords ${folder}`)
+    expect((await quorate('get /shop/a', '', 'eve:eve-pw')).code).toBe(0)
+  })
+
+  test('a piped password with a space is refused instead of cut', async () => {
+    const { err } = await quorate('user passwd ann --interactive=false', 'correct horse\n')
+    expect(err).toContain('the password has a space')
+    expect((await quorate('get /shop/a', '', 'ann:ann-pw')).code).toBe(0)
+  })
+
   test('--force prunes everything but root', async () => {
     expect((await apply('users: { root: }', '--prune --force')).code).toBe(0)
     expect((await quorate('auth export')).out).toMatch(
-      /\nroles: {}\nusers:\n {2}root:\n {4}roles: \[root]\n$/,
+      /^roles: {}\nusers:\n {2}root:\n {4}roles: \[root]\n$/,
     )
   })
 

@@ -21,7 +21,7 @@ spec:
         - |
           until quorate health; do sleep 2; done
           export ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s
-          apply() { printenv RIGHTS | quorate auth apply - --passwords /passwords --yes; }
+          apply() { printenv RIGHTS | quorate auth apply - --passwords /passwords --exact-passwords --yes; }
           apply || apply || apply || apply
           quorate auth enable || quorate auth enable
       env:

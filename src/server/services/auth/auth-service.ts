@@ -78,6 +78,11 @@ export class AuthService {
       unary(Rpc.userDelete, (value, call) => this.#change({ case: 'userDelete', value }, call)),
       unary(Rpc.userChangePassword, (request, call) => this.#changePassword(request, call)),
       unary(LoginService.changePassword, (request, call) => this.#changeOwnPassword(request, call)),
+      unary(LoginService.passwordless, async (_request, call) => {
+        const { auth } = this.#parts
+        await this.#readAsAdministrator(call)
+        return { users: auth.userNames.filter((name) => auth.user(name)?.noPassword) }
+      }),
       unary(Rpc.userGrantRole, (value, call) =>
         this.#change({ case: 'userGrantRole', value }, call),
       ),

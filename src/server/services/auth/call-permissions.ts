@@ -129,6 +129,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/loginpb.Login/Renew': 'nobody',
   // The request carries the old password.
   '/loginpb.Login/ChangePassword': 'nobody',
+  '/loginpb.Login/Passwordless': 'administrator',
   '/standbypb.Promotion/Run': 'administrator',
   '/standbypb.Standby/Status': 'administrator',
   '/standbypb.Standby/Append': 'administrator',

@@ -126,6 +126,7 @@ const ROWS: readonly Row[] = [
   ['loginpb.Login/Finish', {}, ANYBODY],
   ['loginpb.Login/Renew', {}, ANYBODY],
   ['loginpb.Login/ChangePassword', {}, ANYBODY],
+  ['loginpb.Login/Passwordless', {}, ROOT],
   ['historypb.History/RevisionAt', {}, ANY_USER],
   ['historypb.History/Changes', one, READ_ONE],
   ['historypb.History/Changes', all, READ_ALL],
