@@ -94,7 +94,9 @@ async function list(
   if (count === 0 && !isJson) warn(`no changes found${hint}`)
   if (flags.since !== undefined || compacted <= 1) return
   const startMs = from === undefined ? (await revisionsAround(client, 1)).knownTimeMs : 0
-  const reach = startMs === 0 ? '' : `, so undo reaches back to ${instantText(startMs, Date.now())}`
+  // The time is printed in whole seconds, and `--at` must accept it.
+  const start = instantText(Math.ceil(startMs / 1000) * 1000, Date.now())
+  const reach = startMs === 0 ? '' : `, so undo reaches back to ${start}`
   warn(`the history before revision ${compacted} is compacted${reach}`)
 }
 

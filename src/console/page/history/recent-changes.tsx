@@ -20,7 +20,10 @@ const GROUPS = 20
 export function RecentChanges(): JSX.Element {
   const { response, error } = useSummary({ prefix: '', withinMs: HOUR_MS, limit: GROUPS })
   if (response === undefined) return error === undefined ? <Loading /> : <Problem error={error} />
-  if (response.keyCount === 0) return <NoChanges response={response} text={t('noneInHour')} />
+  if (response.keyCount === 0) {
+    const text = t(response.start === 'compacted' ? 'compactedStart' : 'noneInHour')
+    return <NoChanges response={response} text={text} />
+  }
   const lines = linesOf(response)
   const shownCount = lines.reduce((sum, line) => sum + ('key' in line ? 1 : line.keyCount), 0)
   const count = response.keyCount - shownCount
