@@ -43,9 +43,11 @@ export function withHint(reason: string, command: Command): string {
   return withContext(hint === undefined ? reason : `${reason}: ${hint}`, command)
 }
 
-function hintFor(reason: string, { options }: Command): string | undefined {
+function hintFor(reason: string, command: Command): string | undefined {
   if (reason.endsWith(REFUSAL_TEXTS['user-empty'])) {
-    const hasSource = options.some(({ long }) => long === '--from-user')
+    const hasSource = command.options.some(({ long }) => long === '--from-user')
+    if (!hasSource && command.getOptionValue('context') !== undefined)
+      return 'run "quorate login", or log in with --user name'
     return `log in with --user name:password${hasSource ? ', or --from-user for the source' : ''}`
   }
   if (reason.endsWith('context deadline exceeded')) {

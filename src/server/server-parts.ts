@@ -15,7 +15,7 @@ import { SERVER } from './caller.ts'
 import { OwnPromotion } from './cluster/own-promotion.ts'
 import { Reconfiguration } from './cluster/reconfiguration.ts'
 import { buildCore, requestTimeoutOf, type PartsInput } from './core-parts.ts'
-import { registerGauge } from './monitoring/plain-metric.ts'
+import { registerGauge, registerSamples } from './monitoring/plain-metric.ts'
 import { registerFolderQuotas } from './monitoring/quota-metrics.ts'
 import { registerStandbyGauges } from './monitoring/standby-health.ts'
 import { CallGuard } from './services/call-guard.ts'
@@ -167,6 +167,17 @@ export function buildParts(input: PartsInput): ServerParts {
       const oldest = applier.stamps.get(Math.max(1, applier.store.compactedRevision))
       return Math.max(0, Math.floor((options.wallMs() - (oldest?.timeMs ?? Infinity)) / 1000))
     },
+  )
+  registerSamples(
+    metrics.registry,
+    'gauge',
+    'quorate_oidc_issuer_failing',
+    "Whether the latest fetch of an issuer's keys has failed.",
+    () =>
+      authentication.issuerFailures.map(([issuer, fails]) => ({
+        labels: { issuer },
+        value: Number(fails),
+      })),
   )
   observeParts(parts, watch, options)
   return { ...parts, services, readmission, promotion, guard }

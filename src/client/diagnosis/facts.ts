@@ -102,6 +102,7 @@ export interface MetricFacts {
   readonly compactedRevision: number | undefined
   /** Undefined for etcd, and up to 0.4.0. */
   readonly hasAutoCompaction?: boolean | undefined
+  readonly failingIssuers?: readonly string[] | undefined
   readonly historyAgeSeconds?: number | undefined
   /** Undefined for etcd, and up to 0.5.0. */
   readonly sharedCaNameCount?: number | undefined

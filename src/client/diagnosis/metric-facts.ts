@@ -61,6 +61,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     compactedRevision: valueOf('etcd_debugging_mvcc_compact_revision'),
     hasAutoCompaction: autoCompaction === undefined ? undefined : autoCompaction === 1,
     historyAgeSeconds: valueOf('quorate_history_age_seconds') || undefined,
+    failingIssuers: raisedIn(page, 'quorate_oidc_issuer_failing', 'issuer'),
     sharedCaNameCount: valueOf('quorate_tls_shared_ca_names'),
     peerPortTrustsClients: valueOf('quorate_tls_peer_port_trusts_clients') === 1,
     standbyLagSeconds: valueOf('quorate_standby_lag_seconds'),

@@ -90,7 +90,19 @@ function timeText(timeMs: number): string {
   return `${new Date(timeMs).toISOString().slice(0, 16).replace('T', ' at ')} UTC`
 }
 
-export const access = eachServer(({ admitsAnyone, endpoint, memberId }, name, { members }) => {
+export function access(facts: ClusterFacts): Verdict[] {
+  const outages = facts.servers.flatMap((server) =>
+    ((server.metrics.ok && server.metrics.value.failingIssuers) || []).map((issuer) =>
+      warning(
+        `${serverName(facts, server)} cannot fetch the keys of the issuer ${issuer}.`,
+        "Company logins fail there once the issuer changes its keys, or the member restarts. The member's log has the reason.",
+      ),
+    ),
+  )
+  return [...openAccess(facts), ...outages]
+}
+
+const openAccess = eachServer(({ admitsAnyone, endpoint, memberId }, name, { members }) => {
   if (!admitsAnyone.ok) return admitsAnyone.reason
   if (!admitsAnyone.value) return undefined
   const advice =

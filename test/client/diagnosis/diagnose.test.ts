@@ -169,6 +169,12 @@ test.for<[Check, string, string, facts.ClusterFacts]>([
   ['certificates', 'critical', 'is not valid until', withCertificate(1, 300)],
   ['access', 'warning', 'at http://n1:2379 without a login', cluster(OPEN)],
   ['access', 'warning', 'advertises http://n1:2379', cluster(LOCAL)],
+  [
+    'access',
+    'warning',
+    'keys of the issuer https://sso',
+    cluster({ metrics: { failingIssuers: ['https://sso'] } }),
+  ],
 ])('the %s check reports one %s: "%s"', ([check, severity, text, given]) => {
   const { health, findings } = diagnose(given)
   expect(findings).toMatchObject([{ check, severity, problem: expect.stringContaining(text) }])

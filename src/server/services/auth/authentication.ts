@@ -122,6 +122,10 @@ export class Authentication {
     })()
   }
 
+  get issuerFailures(): CompanyLogins['failures'] {
+    return this.#company?.failures ?? []
+  }
+
   /** Whether there are simple tokens or calls of company logins, which need ticks to expire. */
   get hasTokens(): boolean {
     return this.#simpleTokens.size > 0 || (this.#expiring?.size ?? 0) > 0

@@ -264,7 +264,12 @@ describe('an issuer', () => {
     issuer.state = 'down'
     await expect(member.logIn(await issuer.sign())).rejects.toThrow('is unavailable')
     await member.logIn(withKnownKey)
+    const metric = `quorate_oidc_issuer_failing{issuer="${issuer.url}"}`
+    const page = () => member.bench.test.server.metrics.diagnosticPage()
+    expect(await page()).toContain(`${metric} 1`)
     issuer.state = 'up'
+    member.bench.clock.advance(15_000)
+    await expect.poll(page).toContain(`${metric} 0`)
     expect(await member.get(await member.logIn(await issuer.sign()))).toBeDefined()
   })
 

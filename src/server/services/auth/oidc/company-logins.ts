@@ -22,6 +22,7 @@ const TOKEN_LENGTH_MAX = 16 * 1024
 const KNOWN_LENGTH_MAX = 4 * 1024 * 1024
 /** A key that an issuer has withdrawn is accepted for at most this long. */
 const REFRESH_MS = 300_000
+const RETRY_MS = 15_000
 
 export interface CompanyLoginParts extends Omit<IssuerPorts, 'stopped' | 'onKeysChanged'> {
   readonly auth: AuthStore
@@ -46,8 +47,9 @@ export class CompanyLogins {
   readonly #stopping = new AbortController()
   /** Holds only tokens that named a user, because anyone can get a token from a public issuer. */
   readonly #known = new Map<string, VerifiedToken>()
+  #loaded: readonly Issuer[] = []
   #knownLength = 0
-  #refreshAtMs = -Infinity
+  #refreshedMs = -Infinity
 
   constructor(settings: readonly IssuerSettings[], parts: CompanyLoginParts) {
     this.browserIssuers = settings.filter(({ clientId }) => clientId).map(({ url }) => url)
@@ -55,8 +57,8 @@ export class CompanyLogins {
     // Every request to an issuer listens to this signal.
     setMaxListeners(0, this.#stopping.signal)
     const ports = { ...parts, stopped: this.#stopping.signal, onKeysChanged: () => this.#forget() }
-    this.#issuers = import('./issuer.ts').then(({ Issuer }) =>
-      settings.map((one) => new Issuer(one, ports)),
+    this.#issuers = import('./issuer.ts').then(
+      ({ Issuer }) => (this.#loaded = settings.map((one) => new Issuer(one, ports))),
     )
   }
 
@@ -81,7 +83,7 @@ export class CompanyLogins {
     if (!this.#mayBeNamed(user)) await this.#parts.awaitRead()
     if (!this.#mayBeNamed(user)) {
       const rule = 'a token can name only a user who was added with --no-password, and never root'
-      throw tokenRefusal(`the token names ${JSON.stringify(user)}, but ${rule}`)
+      throw tokenRefusal(`the user ${JSON.stringify(user)} is unknown, or has a password: ${rule}`)
     }
     const isNew = !this.#known.has(token)
     if (isNew) this.#remember(token, verified)
@@ -92,11 +94,17 @@ export class CompanyLogins {
     return (await this.#issuers).find(({ settings }) => settings.url === url)?.browser
   }
 
+  /** Lists each issuer, and whether the latest fetch of its keys has failed. */
+  get failures(): [url: string, isFailing: boolean][] {
+    return this.#loaded.map(({ settings, keys }) => [settings.url, keys.isFailing])
+  }
+
   /** Runs on every heartbeat. The first one fetches the keys, and nothing waits for that. */
   tick(): void {
     const nowMs = this.#parts.clock.nowMs()
-    if (nowMs < this.#refreshAtMs) return
-    this.#refreshAtMs = nowMs + REFRESH_MS
+    const isFailing = this.#loaded.some(({ keys }) => keys.isFailing)
+    if (nowMs < this.#refreshedMs + (isFailing ? RETRY_MS : REFRESH_MS)) return
+    this.#refreshedMs = nowMs
     void this.#issuers.then((all) => Promise.allSettled(all.map(({ keys }) => keys.refresh())))
   }
 

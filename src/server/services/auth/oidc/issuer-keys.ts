@@ -51,6 +51,10 @@ export class IssuerKeys {
     }
   }
 
+  get isFailing(): boolean {
+    return this.#lastFailure !== undefined
+  }
+
   /** Waits for the issuer only if it has never responded. */
   async current(): Promise<Published> {
     return this.#published ?? this.refresh()

@@ -82,6 +82,8 @@ export class Issuer {
     } catch (error) {
       if (error instanceof StatusError) throw error
       if (error instanceof errors.JWTExpired) throw tokenRefusal('the token has expired')
+      if (error instanceof errors.JWTClaimValidationFailed && error.claim === 'aud')
+        throw tokenRefusal(`the token's "aud" must include ${options.audience.join(' or ')}`)
       throw tokenRefusal(`the token is invalid: ${reasonOf(error).slice(0, 200)}`)
     }
   }
