@@ -102,6 +102,7 @@ export function forwardReads(raft: RaftState): void {
 }
 
 function onReadIndexResp(raft: RaftState, message: MsgReadIndexResp): void {
+  if (raft.contradictedTerm === raft.term) return
   for (const context of raft.forwardedReads.takeAnswered(message.context)) {
     raft.readStates.push({ index: message.index, context })
   }
