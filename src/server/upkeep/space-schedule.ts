@@ -1,10 +1,7 @@
 /**
- * Keeps history for as long as there is room. For each limit, the history may take
- *
- *     a third of the limit, but only what the live keys leave below 75%, and at least 1%
- *
- * A folder's quota counts history too, but has only the second bound. Any member may propose a
- * step, because its limits may be lower than the leader's.
+ * Keeps history for as long as there is room. Under each limit, history may take what the live keys
+ * leave below a mark, within a least and a greatest share. Any member may propose a step, because
+ * its limits may be lower than the leader's.
  */
 
 import type { KeyRange } from '../../base/key-range.ts'
@@ -29,11 +26,10 @@ export interface SpacePorts {
   readonly measure: (range: KeyRange) => Promise<LiveSize | undefined>
 }
 
-const HISTORY_SHARE = 1 / 3
-/** Doctor and the alerts warn from 80% on. */
-const NEARLY_FULL = 0.75
-/** Less history is not worth losing, however full the store is. */
-const HISTORY_SHARE_MIN = 0.01
+/** The mark is below the 80% at which doctor and the alerts warn. */
+const STORE_SHARES = { mark: 0.75, min: 0.01, max: 1 / 3 }
+/** A compaction for one folder costs all others their history, so its alert comes first. */
+const FOLDER_SHARES = { mark: 0.9, min: 0.1, max: 1 }
 /** A step drops these shares of the revisions. Each walks the whole index, so none is tiny. */
 const STEP = { min: 1 / 32, max: 1 / 4 }
 const CHECK_MS = 5000
@@ -113,8 +109,8 @@ export class SpaceSchedule implements CompactionSchedule {
 
 /** Returns the share of the history that exceeds what this limit allows. */
 function excessOf({ range, limitBytes, usedBytes }: SpaceLimit, liveBytes: number): number {
-  const roomShare = Math.max(NEARLY_FULL - liveBytes / limitBytes, HISTORY_SHARE_MIN)
-  const allowedBytes = limitBytes * Math.min(roomShare, range.type === 'all' ? HISTORY_SHARE : 1)
+  const { mark, min, max } = range.type === 'all' ? STORE_SHARES : FOLDER_SHARES
+  const allowedBytes = limitBytes * Math.min(Math.max(mark - liveBytes / limitBytes, min), max)
   const historyBytes = usedBytes - liveBytes
   return historyBytes > allowedBytes ? 1 - allowedBytes / historyBytes : 0
 }

@@ -45,8 +45,9 @@ describe('the rule', () => {
   )
 
   test("lets history take more than a third of a folder's quota, until that is nearly full", async () => {
-    expect(await scheduleFor(0, 740, FOLDER).schedule.due(1001, SPARED_MS)).toBeUndefined()
-    expect(await scheduleFor(0, 760, FOLDER).schedule.due(1001, SPARED_MS)).toBe(46)
+    expect(await scheduleFor(0, 890, FOLDER).schedule.due(1001, SPARED_MS)).toBeUndefined()
+    expect(await scheduleFor(0, 910, FOLDER).schedule.due(1001, SPARED_MS)).toBe(44)
+    expect(await scheduleFor(900, 90, FOLDER).schedule.due(1001, SPARED_MS)).toBeUndefined()
   })
 
   test('spares the last five minutes, however full the store is', async () => {
@@ -116,7 +117,7 @@ describe.concurrent('a member', () => {
     await put('quorate/quotas//a/', '{"bytes":100000}')
     for (let i = 0; i < 300; i++) {
       await put('/a/key', 'x'.repeat(1000))
-      await until('room in the folder', () => quotas.uses()[0]!.usedBytes < 80_000)
+      await until('room in the folder', () => quotas.uses()[0]!.usedBytes < 95_000)
     }
     expect(store.currentRevision - store.compactedRevision).toBeGreaterThan(50)
   })
