@@ -76,8 +76,7 @@ export async function standby({ flags, options }: Invocation<[], StandbyFlags>):
     }
     exitOnSignal()
     // The standby gets its source's logins, but only its own flags can require certificates.
-    const hasOnlyCertificate = Boolean(flags.fromCert) && from.user === undefined
-    if (hasOnlyCertificate && flags.allowOpenTarget !== true) await refuseOpenStandby(options)
+    if (Boolean(flags.fromCert) && flags.allowOpenTarget !== true) await refuseOpenStandby(options)
     await follower.run(new AbortController().signal)
     print(['the standby was promoted, and no longer follows its source'])
   })
