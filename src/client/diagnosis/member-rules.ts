@@ -209,7 +209,7 @@ function trendOf(facts: ClusterFacts, { memberId, behindMs, isGaining }: Followe
     ? warning(`${behind}, and is catching up.`, 'Wait for it before you stop another member.')
     : warning(
         `${behind}, and is not catching up.`,
-        "Check its disk, CPU and network, and the leader's log. It must take data faster than clients write.",
+        "Read its log and the leader's, and check its disk, CPU and network. It must take data faster than clients write.",
       )
 }
 

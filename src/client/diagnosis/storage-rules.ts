@@ -128,7 +128,7 @@ const ALARM_ADVICE: Readonly<Record<string, string>> = {
     'delete keys first, or raise --quota-backend-bytes.',
   CORRUPT:
     "A member's data differs from the others'. Remove that member, add a new one, and then run " +
-    '"quorate alarm disarm".',
+    '"quorate alarm disarm". Keep its data directory: it may have writes that the others have lost.',
 }
 
 const FENCED = critical(
