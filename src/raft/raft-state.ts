@@ -81,7 +81,7 @@ export abstract class RaftState {
   /** The snapshot that this member has accepted but not installed yet. */
   offer: SnapshotOffer | undefined
 
-  /** The term of a leader that lacks committed entries. This member takes no data or reads from it. */
+  /** The term of a leader that lacks committed entries. Its data and reads are ignored. */
   contradictedTerm = -1
   /** When that was last reported. */
   contradictedTick = -Infinity
