@@ -2,12 +2,12 @@
  * Decides how a member without a data directory enters a cluster, from its settings and the other
  * members' responses. This runs once; afterwards the data directory records the result.
  *
- * - `--initial-cluster-state new`: derives ids from the URLs and the token, and waits until enough
- *   of the others have answered.
+ * - `--initial-cluster-state new`: derives ids from the URLs and the token.
  * - `--initial-cluster-state existing`: gets ids from the others by matching peer URLs.
  *
- * Both fail if another member knows that this one ran before. It would return with its old id and
- * an empty log, and its vote could erase entries that it had acknowledged.
+ * Both wait until enough of the others have answered, and fail if one knows that this member ran
+ * before. It would return with its old id and an empty log, and its vote could erase entries that
+ * it had acknowledged.
  */
 
 import { haveCommonUrl } from '../../base/address.ts'
@@ -110,18 +110,29 @@ async function resolveFounding(
   if (problem !== undefined) return { ok: false, message: problem }
   const { members } = initialCluster
   const founded = founding(name, members, initialClusterToken)
-  const urls = otherPeerUrls(name, members)
+  const obstacleIn = (answers: Answers): Obstacle | undefined =>
+    foreignObstacle(name, members, founded, answers) ??
+    (ports.announce && quorumObstacle(members, founded, answers))
+  return poll(founded, otherPeerUrls(name, members), obstacleIn, ports)
+}
+
+/** Asks the other members until nothing stands in the way of `origin`. */
+async function poll(
+  origin: Extract<Origin, { readonly ok: true }>,
+  urls: readonly string[],
+  obstacleIn: (answers: Answers) => Obstacle | undefined,
+  ports: OriginPorts,
+): Promise<Origin> {
   for (let round = 0; ; round++) {
     const timeoutMs = round < BRIEF_ROUNDS ? BRIEF_TIMEOUT_MS : PATIENT_TIMEOUT_MS
     const answers = await askAll(urls, timeoutMs, ports.query)
-    if ([...answers.clusters.values()].some((cluster) => hasRun(founded.memberId, cluster)))
-      return { ok: false, message: bootstrappedMessage(founded.memberId) }
-    const obstacle =
-      foreignObstacle(name, members, founded, answers) ??
-      (ports.announce && quorumObstacle(members, founded, answers))
-    if (obstacle === undefined) return founded
+    if ([...answers.clusters.values()].some((cluster) => hasRun(origin.memberId, cluster)))
+      return { ok: false, message: bootstrappedMessage(origin.memberId) }
+    const obstacle = obstacleIn(answers)
+    if (obstacle === undefined) return origin
     if (obstacle.isFinal) return { ok: false, message: obstacle.message }
-    const refusal = round === 0 ? await ports.announce?.(unstartedCluster(founded)) : undefined
+    const announces = round === 0 && origin.type === 'founded'
+    const refusal = announces ? await ports.announce?.(unstartedCluster(origin)) : undefined
     if (refusal !== undefined) return { ok: false, message: refusal }
     if (round % LOG_ROUNDS === BRIEF_ROUNDS) ports.logger.warn(obstacle.message, obstacle.fields)
     if (!(await ports.pause())) return { ok: false, message: 'startup was aborted' }
@@ -134,7 +145,7 @@ interface Answers {
   readonly errors: ReadonlyMap<string, string>
 }
 
-/** A reason not to found the cluster. Unless it is final, the member waits for it to pass. */
+/** A reason not to enter the cluster. Unless it is final, the member waits for it to pass. */
 interface Obstacle {
   readonly message: string
   readonly fields?: LogFields
@@ -159,19 +170,21 @@ async function askAll(
 /**
  * A new cluster needs a majority that includes this member. Once the cluster has started, half of
  * its members must answer besides this one, because some of them may lag. That half overlaps any
- * majority that has recorded an earlier start of this member.
+ * majority that has recorded an earlier start of this member, and a leader's majority is enough.
  */
 function quorumObstacle(
   listed: readonly InitialMember[],
   { clusterId }: ClusterIdentity,
   { clusters, errors }: Answers,
+  isKnownToHaveStarted = false,
 ): Obstacle | undefined {
   const own = [...clusters].filter(([, cluster]) => cluster.clusterId === clusterId)
-  const isStarted = own.some(([, cluster]) => hasStarted(cluster))
+  const isStarted = isKnownToHaveStarted || own.some(([, cluster]) => hasStarted(cluster))
   const needed = (isStarted ? Math.ceil(listed.length / 2) : Math.floor(listed.length / 2)) + 1
   if (membersAt([...new Map(own).keys()], listed).length + 1 >= needed) return undefined
   const advice = isStarted
-    ? `, because this member has no data; only if it has never run, ${START_EXISTING}`
+    ? ', because this member has no data, and may have lost it; if the others are gone for good, ' +
+      'see docs/outages.md#the-majority-is-lost'
     : ', with the same --initial-cluster and --initial-cluster-token'
   return {
     message: `waiting for a quorum: ${needed} of ${listed.length} members must be running and connected${advice}`,
@@ -264,17 +277,19 @@ export async function advertisingProblem(
 /** `initialCluster` must list every member of the cluster by its peer URLs. */
 export async function resolveJoin(
   { name, initialCluster, maxLearners }: OriginConfig,
-  { query, resolve, logger, pause, announce }: OriginPorts,
+  ports: OriginPorts,
 ): Promise<Origin> {
   if (!initialCluster.ok) return initialCluster
+  const { query, resolve, logger, pause, announce } = ports
   const { members } = initialCluster
-  const clusters: RemoteCluster[] = []
+  const urls = otherPeerUrls(name, members)
+  const answers = { clusters: new Map<string, RemoteCluster>(), errors: new Map<string, string>() }
   // Query all at once and take the first match: a member that is down must not delay startup, and
   // one that lags may not know yet that this member was added.
-  const asked = otherPeerUrls(name, members).map(async (url) => {
+  const asked = urls.map(async (url) => {
     const answer = await query(url, JOINING_TIMEOUT_MS)
     if (answer.ok && answer.cluster.members.length > 0) {
-      clusters.push(answer.cluster)
+      answers.clusters.set(url, answer.cluster)
       return joinOf(name, members, answer.cluster, maxLearners, resolve)
     }
     const error = answer.ok ? 'it knows no members' : answer.reason
@@ -285,11 +300,28 @@ export async function resolveJoin(
   if (!origin.ok) return origin
   // The first to answer may lag, and not know that this member has run.
   await Promise.race([Promise.all(asked), pause()])
+  const clusters = [...answers.clusters.values()]
   if (clusters.some((cluster) => hasRun(origin.memberId, cluster)))
     return { ok: false, message: bootstrappedMessage(origin.memberId) }
-  const unstarted = clusters.find(({ clusterId }) => clusterId === origin.clusterId)
-  const refusal = unstarted && !hasStarted(unstarted) ? await announce?.(unstarted) : undefined
-  return refusal === undefined ? origin : { ok: false, message: refusal }
+  const own = clusters.filter(({ clusterId }) => clusterId === origin.clusterId)
+  if (own[0] !== undefined && !own.some(hasStarted)) {
+    const refusal = await announce?.(own[0])
+    return refusal === undefined ? origin : { ok: false, message: refusal }
+  }
+  const voters = votersAmong(members, own)
+  if (announce === undefined || !voters.some((voter) => voter.name === name)) return origin
+  const obstacleIn = (given: Answers): Obstacle | undefined =>
+    quorumObstacle(voters, origin, given, true)
+  return obstacleIn(answers) === undefined ? origin : poll(origin, urls, obstacleIn, ports)
+}
+
+function votersAmong(
+  listed: readonly InitialMember[],
+  clusters: readonly RemoteCluster[],
+): InitialMember[] {
+  const learners = clusters.flatMap(({ members }) => members).filter(({ isLearner }) => isLearner)
+  const urls = learners.flatMap(({ peerUrls }) => peerUrls)
+  return listed.filter(({ peerUrls }) => !haveCommonUrl(peerUrls, urls))
 }
 
 /** Resolves with the first success or, if there is none, the first failure. */

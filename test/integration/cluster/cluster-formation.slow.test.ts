@@ -123,6 +123,22 @@ describe.concurrent('three members started one by one', () => {
       expect((await second.ok('KV.Range', { key }))['count']).toBe('1')
     },
   )
+
+  it('make a late one that is "existing" wait for both others', async ({ onTestFinished }) => {
+    const cluster = new ProcessCluster(bed, programUnderTest(), {})
+    onTestFinished(() => cluster.killAll())
+    for (let n = 0; n < 3; n++) cluster.adopt(await cluster.newcomer())
+    const [first, second, third] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+    const flags = ['--initial-cluster', cluster.initialCluster]
+    for (const member of [first, second]) member.launch(flags)
+    await Promise.all([readyToServe(first), readyToServe(second)])
+    await second.kill9()
+    // The third cannot tell this from the loss of its own disk.
+    third.launch([...flags, '--initial-cluster-state', 'existing'])
+    await third.waitForOutput(/waiting for a quorum: 3 of 3/)
+    second.relaunch()
+    await cluster.ready()
+  })
 })
 
 describe.skipIf(isMissing(etcd))(suiteName('identity', etcd), () => {

@@ -147,6 +147,45 @@ describe('joining', () => {
     })
   })
 
+  const without = (...names: Name[]) => ({ ...REMOTE, members: names.map((one) => member(one)) })
+  const withLearner = {
+    ...REMOTE,
+    members: [member('a'), member('b', { isLearner: true }), member('c')],
+  }
+  const changed = (fields: Partial<ClusterMember>, all = false) => ({
+    ...REMOTE,
+    members: REMOTE.members.map((one) => (all || one.id === ID.c ? { ...one, ...fields } : one)),
+  })
+
+  test.each([
+    ['waits', 'one of two others answers, which may lag', CLUSTER, [REMOTE]],
+    ['joins', 'both others answer', CLUSTER, [REMOTE, REMOTE]],
+    ['joins', 'one of them has yet to learn of it', CLUSTER, [REMOTE, without('a', 'b')]],
+    ['joins', 'the only other answers', `a=${URLS.a},c=${URLS.c}`, [without('a', 'c')]],
+    ['joins', 'it is a learner', CLUSTER, [changed({ isLearner: true })]],
+    ['joins', 'only a learner is down', CLUSTER, [withLearner]],
+    ['joins', 'the cluster has yet to start', CLUSTER, [changed({ clientUrls: [] }, true)]],
+  ])('%s if %s', async (outcome, _, cluster, answers) => {
+    const { query } = peers(Object.fromEntries(answers.map((one, i) => [[URLS.a, URLS.b][i], one])))
+    const announce = async () => undefined
+    const origin = await resolveOrigin(joining(cluster), { ...ports(query), announce })
+    expect(origin).toMatchObject(
+      outcome === 'joins' ? { ok: true } : { message: 'startup was aborted' },
+    )
+  })
+
+  test('joins when the missing member returns', async () => {
+    const answers: Parameters<typeof peers>[0] = { [URLS.a]: REMOTE }
+    let pauses = 0
+    const pause = async () => {
+      if (++pauses === 3) answers[URLS.b] = REMOTE
+      return true
+    }
+    const given = { ...ports(peers(answers).query), pause, announce: async () => undefined }
+    expect(await resolveOrigin(joining(), given)).toMatchObject({ ok: true, memberId: ID.c })
+    expect(pauses).toBe(3)
+  })
+
   test('waits for a member that knows it was added', async () => {
     const stale = { ...REMOTE, members: [member('a'), member('b')] }
     let answer: (answer: ClusterAnswer) => void = () => undefined
