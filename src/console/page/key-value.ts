@@ -32,6 +32,7 @@ export interface KeyEvent {
 interface WatchMessage {
   readonly header: { readonly revision?: string }
   readonly created?: boolean
+  readonly fragment?: boolean
   readonly canceled?: boolean
   readonly cancel_reason?: string
   readonly compact_revision?: string
@@ -45,6 +46,20 @@ export interface WatchUpdate {
   /** The server's revision at the time of the message. */
   readonly revision: number
   readonly events: readonly KeyEvent[]
+  /** This is the first message of a watch. */
+  readonly isStart: boolean
+  /** The last event's revision may go on in the next message. */
+  readonly isPart: boolean
+}
+
+export class CompactedError extends Error {
+  /** The oldest revision that can be watched. */
+  readonly revision: number
+
+  constructor(revision: number) {
+    super(t('watchCompacted'))
+    this.revision = revision
+  }
 }
 
 export type SaveResult =
@@ -184,12 +199,14 @@ export async function* watchKeys(
     : { key: toBase64(key) }
   const request = { create_request: { ...range, start_revision: startRevision, fragment: true } }
   for await (const message of stream<WatchMessage>('v3/watch', request, abort)) {
-    if (message.compact_revision !== undefined) throw new Error(t('watchCompacted'))
+    if (message.compact_revision !== undefined)
+      throw new CompactedError(Number(message.compact_revision))
     if (message.canceled === true) throw new Error(message.cancel_reason ?? 'canceled')
     const events = (message.events ?? []).map((event) => ({
       isDeletion: event.type === 'DELETE',
       now: fromWire(event.kv),
     }))
-    yield { revision: Number(message.header.revision ?? 0), events }
+    const { header, created: isStart = false, fragment: isPart = false } = message
+    yield { revision: Number(header.revision ?? 0), events, isStart, isPart }
   }
 }

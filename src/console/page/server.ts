@@ -67,12 +67,17 @@ export async function* stream<Message>(
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader()
   if (reader === undefined) return
   let rest = ''
-  for (;;) {
-    const { done, value } = await reader.read()
-    if (done) return
-    const lines = (rest + value).split('\n')
-    rest = lines.pop() ?? ''
-    for (const line of lines) yield messageOf<Message>(line)
+  try {
+    for (;;) {
+      const { done, value } = await reader.read()
+      if (done) return
+      const lines = (rest + value).split('\n')
+      rest = lines.pop() ?? ''
+      for (const line of lines) yield messageOf<Message>(line)
+    }
+  } finally {
+    // The server keeps the stream of a refused watch open, and a browser has few connections.
+    reader.cancel().catch(() => undefined)
   }
 }
 

@@ -6,7 +6,7 @@ import { useEffect, useMemo, useRef } from 'preact/hooks'
 import { containsSecret } from '../../../transfer/secret-shapes.ts'
 import { fromShown, shown, toText } from '../bytes.ts'
 import { followKeys } from '../follow.ts'
-import type { KeyEvent } from '../key-value.ts'
+import { CompactedError, type KeyEvent } from '../key-value.ts'
 import { Problem } from '../ui/problem.tsx'
 import { useCommands } from '../commands.ts'
 import { now as clock, serverTime } from '../cluster-state.ts'
@@ -19,6 +19,7 @@ import { Secret } from '../ui/secret.tsx'
 import { Clock } from '../ui/time.tsx'
 import { kubernetesLabel } from '../kubernetes-label.ts'
 import { t } from './texts.ts'
+import { WatchPosition } from './watch-position.ts'
 
 /** The number of changes kept, and of characters shown per value. */
 const KEPT = 500
@@ -32,7 +33,13 @@ interface Line {
   readonly revision: number
   readonly text: string
   readonly hasSecret: boolean
-  readonly time: number
+  /** Null for a change that arrived late. */
+  readonly time: number | null
+}
+
+/** Stands for changes that could not be fetched. */
+interface Gap {
+  readonly id: number
 }
 
 interface Arrival {
@@ -91,46 +98,49 @@ function Changes({
   readonly prefix: string
   readonly filter: string
 }): JSX.Element {
-  const lines = useSignal<readonly Line[]>([])
+  const lines = useSignal<readonly (Line | Gap)[]>([])
   /** Changes that arrived while paused. */
-  const held = useSignal<readonly Line[]>([])
+  const held = useSignal<readonly (Line | Gap)[]>([])
   const heldCount = useSignal(0)
   const isPaused = useSignal(false)
   const error = useSignal<unknown>(undefined)
-  const next = useRef({ id: 0, revision: 0 })
   const wanted = useRef('')
   wanted.current = filter.toLowerCase()
   /** The arrival times of the latest changes, whether they match the filter or not. */
   const arrivals = useRef<readonly Arrival[]>([])
   const startTime = useRef(serverTime())
 
-  useEffect(
-    () =>
-      followKeys(fromShown(prefix), true, {
-        begin: () => Promise.resolve(next.current.revision),
-        onUpdate: ({ revision, events }) => {
-          error.value = undefined
-          next.current.revision = revision + 1
-          const time = serverTime()
-          const recent = arrivals.current.filter((one) => one.time >= time - RATE_MS)
-          arrivals.current = [...recent, { time, count: events.length }]
-          // Filter on arrival too, or a busy key would push the wanted changes out of the list.
-          const come = events
-            .map((event) => lineOf(event, next.current.id++, time))
-            .filter((line) => matches(line, wanted.current))
-            .reverse()
-          const list = isPaused.value ? held : lines
-          if (isPaused.value) heldCount.value += come.length
-          list.value = [...come, ...list.value].slice(0, KEPT)
-        },
-        onError: (thrown) => {
-          error.value = thrown
-          // Restart from the current revision, since the missed ones may have been compacted.
-          next.current.revision = 0
-        },
-      }),
-    [],
-  )
+  useEffect(() => {
+    const position = new WatchPosition()
+    let nextId = 0
+    const add = (newestFirst: readonly (Line | Gap)[]): void => {
+      const list = isPaused.value ? held : lines
+      list.value = [...newestFirst, ...list.value].slice(0, KEPT)
+    }
+    return followKeys(fromShown(prefix), true, {
+      begin: () => Promise.resolve(position.resume()),
+      onUpdate: (update) => {
+        if (position.isAhead(update)) throw new CompactedError(0)
+        error.value = undefined
+        const time = serverTime()
+        const come = position
+          .take(update)
+          .map((event) => lineOf(event, nextId++, position.isPast(event) ? null : time))
+        const recent = arrivals.current.filter((one) => one.time >= time - RATE_MS)
+        const count = come.filter((line) => line.time !== null).length
+        arrivals.current = [...recent, { time, count }]
+        // Filter on arrival too, or a busy key would push the wanted changes out of the list.
+        const matching = come.filter((line) => matches(line, wanted.current))
+        if (isPaused.value) heldCount.value += matching.length
+        add(matching.reverse())
+      },
+      onError: (thrown) => {
+        if (!(thrown instanceof CompactedError)) return void (error.value = thrown)
+        position.skipTo(thrown.revision)
+        add([{ id: nextId++ }])
+      },
+    })
+  }, [])
 
   const pause = (): void => {
     isPaused.value = !isPaused.value
@@ -139,7 +149,7 @@ function Changes({
     heldCount.value = 0
   }
   useCommands(() => [{ title: t(isPaused.value ? 'resume' : 'pause'), shortcut: 'p', run: pause }])
-  const seen = lines.value.filter((line) => matches(line, wanted.current))
+  const seen = lines.value.filter((line) => !('name' in line) || matches(line, wanted.current))
   return (
     <section>
       <p class="actions">
@@ -155,9 +165,15 @@ function Changes({
       <Problem error={isSilence(error.value) ? undefined : error.value} />
       {seen.length === 0 && error.value === undefined && <p class="empty quiet">{t('waiting')}</p>}
       <ol class="lines">
-        {seen.map((line) => (
-          <Row key={line.id} line={line} />
-        ))}
+        {seen.map((line) =>
+          'name' in line ? (
+            <Row key={line.id} line={line} />
+          ) : (
+            <li key={line.id} class="gap">
+              {t('gap')}
+            </li>
+          ),
+        )}
       </ol>
     </section>
   )
@@ -189,7 +205,7 @@ function Row({ line }: { readonly line: Line }): JSX.Element {
   )
 }
 
-function lineOf({ now, isDeletion }: KeyEvent, id: number, time: number): Line {
+function lineOf({ now, isDeletion }: KeyEvent, id: number, time: number | null): Line {
   const text =
     kubernetesLabel(now.value) ??
     toText(now.value)?.slice(0, PREVIEW) ??

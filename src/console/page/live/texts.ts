@@ -12,6 +12,10 @@ export const t = translator({
   waiting: ['Waiting for changes…', '等待变更……'],
   rate: ['{rate} {rate|change|changes}/s', '每秒 {rate} 次变更'],
   unseen: ['{count} new {count|change|changes} while paused', '暂停后又有 {count} 次变更'],
+  gap: [
+    'Changes may be missing here, because the server no longer has that history.',
+    '此处可能缺少部分变更，因为服务器已不再保留这段历史。',
+  ],
   deleted: ['deleted', '已删除'],
   everyKey: ['every key', '所有键'],
   filterHelp: ['text in the key or the value', '键或值中的文字'],
