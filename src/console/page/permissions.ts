@@ -1,6 +1,6 @@
 /** Reads roles and permissions from the server, and evaluates them. */
 
-import { endOfPrefix, fromBase64, toBase64, type Bytes } from './bytes.ts'
+import { endOfPrefix, fromBase64, NO_BYTES, toBase64, type Bytes } from './bytes.ts'
 import { ask } from './server.ts'
 
 export type PermissionType = 'READ' | 'WRITE' | 'READWRITE'
@@ -57,7 +57,19 @@ export function isOnPrefix({ key, rangeEnd }: Permission): boolean {
   return rangeEnd === endOfPrefix(key) || (key === '\0' && rangeEnd === '\0')
 }
 
-export function permissionOf(type: PermissionType, key: Bytes, isPrefix: boolean): object {
-  const end = isPrefix ? { range_end: toBase64(endOfPrefix(key)) } : {}
-  return { permType: type, key: toBase64(key === '' ? ('\0' as Bytes) : key), ...end }
+/**
+ * Returns the permission to send for a grant; an empty name means every key. The server replaces a
+ * permission on the same keys, so the result includes what the role has there.
+ */
+export function permissionOf(
+  { permissions }: Role,
+  type: PermissionType,
+  name: Bytes,
+  isPrefix: boolean,
+): object {
+  const key = name === '' ? ('\0' as Bytes) : name
+  const end = isPrefix || name === '' ? endOfPrefix(name) : NO_BYTES
+  const held = permissions.find((one) => one.key === key && one.rangeEnd === end)?.type ?? type
+  const permType = held === type ? type : 'READWRITE'
+  return { permType, key: toBase64(key), range_end: toBase64(end) }
 }

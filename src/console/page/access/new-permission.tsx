@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { fromShown } from '../bytes.ts'
-import { permissionOf, type PermissionType } from '../permissions.ts'
+import { permissionOf, type PermissionType, type Role } from '../permissions.ts'
 import { t } from './texts.ts'
 import { focused } from '../ui/focused.ts'
 import type { Changes } from './access.ts'
@@ -14,7 +14,7 @@ export function NewPermission({
   role,
   changes,
 }: {
-  readonly role: string
+  readonly role: Role
   readonly changes: Changes
 }): JSX.Element {
   const type = useSignal<PermissionType>('READ')
@@ -23,8 +23,8 @@ export function NewPermission({
   const isPrefix = useSignal(true)
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
-    const perm = permissionOf(type.value, fromShown(key.value), isPrefix.value)
-    void changes.add('role/grant', { name: role, perm }).then((isAdded) => {
+    const perm = permissionOf(role, type.value, fromShown(key.value), isPrefix.value)
+    void changes.add('role/grant', { name: role.name, perm }).then((isAdded) => {
       if (!isAdded) return
       key.value = ''
       isOpen.value = false

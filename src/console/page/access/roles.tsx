@@ -52,7 +52,7 @@ function Row({ role, access, changes }: AccessProps & { readonly role: Role }): 
           onRevoke={changes && (() => revoke(permission))}
         />
       ))}
-      {changes && name !== ROOT_ROLE && <NewPermission role={name} changes={changes} />}
+      {changes && name !== ROOT_ROLE && <NewPermission role={role} changes={changes} />}
     </ChipRow>
   )
 }
