@@ -3,7 +3,7 @@
  *
  *     etcdctl get -w json     { "header": {…}, "kvs": [{ "key": BASE64, "value": BASE64 }] }
  *     consul kv export        [{ "key": TEXT, "flags": 0, "value": BASE64 }]
- *     the console             [{ "key": TEXT, "value": TEXT }], or "base64" in place of "value"
+ *     the console             [{ "key": TEXT, "leased": false, "value": TEXT }], or with "base64"
  */
 
 import { fromShown, toText, type Bytes } from './byte-text.ts'
@@ -18,7 +18,7 @@ interface ListedKey extends FileEntry {
 }
 
 /**
- * The files of 0.3.0's console include keys with a lease. A lock's key ends in its lease's id, in
+ * A list without "leased" may include keys with a lease. A lock's key ends in its lease's id, in
  * hex or in decimal, and would block that lock forever if it came back without the lease.
  */
 const LOCK_KEY = /\/(?:[\da-f]{13,16}|\d{17,19})$/
@@ -108,7 +108,9 @@ function consoleItem(field: Fields, line: number): ListedKey {
   const value = isBinary
     ? binaryOf(stringOf(field, 'base64', line), line)
     : stringOf(field, 'value', line)
-  if (!LOCK_KEY.test(key)) return { key, value, lock: 'no' }
+  const leased = field('leased')
+  const isUnleased = leased?.type === 'scalar' && leased.value === 'false'
+  if (isUnleased || !LOCK_KEY.test(key)) return { key, value, lock: 'no' }
   return { key, value, lock: value === '' && HEX_ENDING.test(key) ? 'yes' : 'maybe' }
 }
 

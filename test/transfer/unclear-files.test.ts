@@ -45,6 +45,12 @@ test('doubts that a timestamp is a lock, but not an empty key with a hexadecimal
   expect(json(JSON.stringify(items)).doubtful).toEqual(['/jobs/1767225600000'])
 })
 
+test('keeps every key of a list that says that it has no leases', () => {
+  const keys = ['/builds/9f86d081884c7d65', '/orders/1767225600000']
+  const file = JSON.stringify(keys.map((key) => ({ key, leased: false, value: '' })))
+  expect(json(file).entries.map(({ key }) => key)).toEqual(keys)
+})
+
 test('warns of a slash in a name and of null, but not of their safe forms', () => {
   expect(yaml('notes:\n  prometheus.io/scrape: "true"\npassword: null').warnings).toEqual([
     expect.stringContaining('line 2: the slash in "prometheus.io/scrape" makes a subfolder'),

@@ -46,7 +46,7 @@ function jsonOf(entries: readonly Entry[]): BlobPart {
   const lines = entries.map(({ key, value }) => {
     const text = toText(value)
     const content = text === undefined ? { base64: toBase64(value) } : { value: text }
-    return `  ${JSON.stringify({ key: shown(key), ...content })}`
+    return `  ${JSON.stringify({ key: shown(key), leased: false, ...content })}`
   })
   return `[\n${lines.join(',\n')}\n]\n`
 }
