@@ -3,10 +3,11 @@
 import { useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import type { KeyDetails, SearchRequest, SearchResponse } from '../../api-types.ts'
-import { fromBase64, fromShown, shown, toBase64, toText } from '../bytes.ts'
+import { fromBase64, fromShown, shown, toBase64, toText, type Bytes } from '../bytes.ts'
 import type { Command } from '../commands.ts'
 import { goTo } from '../route.ts'
 import { ask } from '../server.ts'
+import { maskedText } from '../ui/secret.tsx'
 import { t } from './texts.ts'
 
 const KEYS_MAX = 12
@@ -71,7 +72,7 @@ async function* search(text: string, abort: AbortSignal): AsyncGenerator<FoundKe
       if (end >= 0 && folders.size < FOLDERS_MAX) folders.add(key.slice(0, end + 1))
       keys.push({
         title: key,
-        hint: previewOf(response.details[i]),
+        hint: previewOf(fromBase64(encoded), response.details[i]),
         run: () => goTo('keys', { key }),
       })
     }
@@ -89,6 +90,7 @@ function indexIn(key: string, text: string): number {
   return key.toLowerCase().indexOf(text.toLowerCase())
 }
 
-function previewOf(details: KeyDetails | undefined): string {
-  return toText(fromBase64(details?.excerpt))?.slice(0, PREVIEW) ?? ''
+function previewOf(key: Bytes, details: KeyDetails | undefined): string {
+  const text = toText(fromBase64(details?.excerpt))?.slice(0, PREVIEW) ?? ''
+  return maskedText(key, text, details?.hasSecret)
 }
