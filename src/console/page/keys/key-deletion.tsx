@@ -11,12 +11,12 @@ import { askDeletion, DeletionWarning } from './deletion-warning.tsx'
 import { t } from './texts.ts'
 import { announce } from './writes.ts'
 
-/** Asks, and then deletes the key only if it still has the revision that is on screen. */
-export function confirmDeletion(key: Bytes, shownRevision: () => number): void {
+/** Asks, and then deletes the key only if it still has the revision that the user saw. */
+export function confirmDeletion(key: Bytes, shownRevision: number): void {
   const confirm = (effects?: DeletionResponse, error?: unknown): void => {
     const message = signal('')
     const run = async (): Promise<void> => {
-      const result = await deleteKey(key, shownRevision(), message.value)
+      const result = await deleteKey(key, shownRevision, message.value)
       if (result.type !== 'saved')
         throw new Error(t(result.current ? 'notDeleted' : 'deletedMeanwhile'))
       announce(

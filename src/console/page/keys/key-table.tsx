@@ -62,7 +62,7 @@ export function KeyTable({ rows, folder, onLeaveTop }: KeyTableProps): JSX.Eleme
     else if (event.key === 'End') focusRow(rows.length - 1)
     else if (event.key === 'e') edit(row)
     else if (event.key !== 'Delete') return
-    else if (details && mayWrite(key)) confirmDeletion(key, () => details.revision)
+    else if (details && mayWrite(key)) confirmDeletion(key, details.revision)
     event.preventDefault()
   }
 

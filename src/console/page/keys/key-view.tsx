@@ -44,7 +44,7 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
   // A draft stays within reach, even if its key is gone or can no longer be read or written.
   const mayEdit = draft ? kv !== undefined || error.value !== undefined : isText && mayWrite(name)
   const isEditing = mayEdit && parameter('edit') !== undefined
-  const remove = (): void => confirmDeletion(name, () => known.peek()?.modRevision ?? -1)
+  const remove = (): void => confirmDeletion(name, kv?.modRevision ?? -1)
   const leave = (): void =>
     follow(parameter('q') ? linkTo('keys', currentSearch()) : linkAbove(name))
   useCommands(() =>

@@ -82,11 +82,19 @@ function Consequences({ lease, name }: ConsequencesProps): JSX.Element {
   )
 }
 
-async function revokeLease({ id }: ShownLease): Promise<void> {
+/** Refuses if the lease has other keys than the user saw. No transaction can revoke a lease. */
+async function revokeLease({ id, keys, keyCount: count }: ShownLease): Promise<void> {
   // A negative ID is shown with a minus sign, which BigInt accepts only before decimal digits.
   const sign = id.startsWith('-') ? '-' : ''
-  await ask('v3/lease/revoke', { ID: `${sign}${BigInt(`0x${id.slice(sign.length)}`)}` })
+  const lease = { ID: `${sign}${BigInt(`0x${id.slice(sign.length)}`)}` }
+  const { keys: current = [] } = await ask<{ keys?: string[] }>('v3/lease/timetolive', {
+    ...lease,
+    keys: true,
+  })
+  const isSame = current.length === count && keys.every((key) => current.includes(key))
+  if (isSame) await ask('v3/lease/revoke', lease)
   pollNow()
+  if (!isSame) throw new Error(t('leaseChanged'))
 }
 
 /** Deletes the key only if it is still the one that the user saw. */

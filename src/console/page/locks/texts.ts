@@ -56,6 +56,10 @@ export const t = translator({
   released: ['Released {lock}.', '已释放 {lock}。'],
   revoked: ['Revoked lease {lease}.', '已撤销租约 {lease}。'],
   deleted: ['Deleted {key}.', '已删除 {key}。'],
+  leaseChanged: [
+    "The lease's keys have changed in the meantime, so nothing was deleted.",
+    '该租约的键在此期间已变化，因此没有删除任何内容。',
+  ],
   placeChanged: [
     'The key has changed in the meantime, so nothing was deleted.',
     '该键在此期间已变化，因此没有删除任何内容。',

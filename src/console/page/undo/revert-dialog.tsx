@@ -16,7 +16,7 @@ import { WriteWarning } from '../ui/write-warning.tsx'
 import { Preview, usePreview } from './preview.tsx'
 import type { Apply, RevertTarget } from './revert-target.ts'
 import { NO_PROGRESS, revertStep, writtenCount } from './steps.ts'
-import { t, textsOf } from './texts.ts'
+import { confirmText, t, textsOf } from './texts.ts'
 import { openTarget, openUndo, revertCount } from './undo-button.tsx'
 
 const NO_ENTRIES: Apply['entries'] = []
@@ -123,7 +123,7 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
             disabled={writeBlocker.value !== undefined || problems?.length !== 0}
             onClick={() => void run(preview)}
           >
-            {sum === undefined ? t('confirm', { count }) : t('resume')}
+            {sum === undefined ? confirmText(target, count, preview.counts.delete) : t('resume')}
           </button>
         )}
       </p>

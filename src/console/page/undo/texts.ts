@@ -117,6 +117,11 @@ const applying = translator({
     '无需操作：所有键的值都已一致。',
   ],
   confirm: ['Write {count} {count|key|keys}', '写入 {count} 个键'],
+  confirmDeletion: ['Delete {count} {count|key|keys}', '删除 {count} 个键'],
+  confirmBoth: [
+    'Write {count} {count|key|keys} and delete {deleted}',
+    '写入 {count} 个键并删除 {deleted} 个',
+  ],
   progress: ['Wrote {done} of {count} {count|key|keys}…', '已写入 {done} / {count} 个键……'],
   maybeMore: [
     'A response was lost, so more keys may have been written.',
@@ -125,6 +130,13 @@ const applying = translator({
   done: ['Wrote {count} {count|key|keys}.', '已写入 {count} 个键。'],
   redo: ['Undo', '撤销'],
 })
+
+/** Labels the button that starts the change. An import names its deletions. */
+export function confirmText(target: RevertTarget, count: number, deleted: number): string {
+  if (!('entries' in target) || deleted === 0) return textsOf(target)('confirm', { count })
+  if (deleted === count) return applying('confirmDeletion', { count })
+  return applying('confirmBoth', { count: count - deleted, deleted })
+}
 
 export function textsOf(target: RevertTarget): typeof t {
   return 'entries' in target ? applying : t
