@@ -274,8 +274,8 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     expect(download.suggestedFilename()).toMatch(/^listed-[\d-]{15}\.json$/)
     const file = readFileSync(await download.path(), 'utf8')
     expect(JSON.parse(file)).toEqual([
-      { key: '/listed/raw', base64: '/wA=' },
-      { key: '/listed/é', value: '010' },
+      { key: '/listed/raw', leased: false, base64: '/wA=' },
+      { key: '/listed/é', leased: false, value: '010' },
     ])
 
     await choose('keys.json', file.replace('010', '011'))
@@ -309,7 +309,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     await person.field('Also delete the 1 key that keys.yaml lacks').click()
     await person.sees('1 key will be deleted')
     await person.isAccessible()
-    await inDialog('Write 3 keys').click()
+    await inDialog('Write 2 keys and delete 1').click()
     await person.sees('Wrote 3 keys.')
     await inDialog('Close').click()
     const { kvs } = await client.call('v3/kv/range', {
@@ -385,6 +385,11 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
       await person.page.locator(`${place} .secret`).first().waitFor()
       expect(await person.page.content()).not.toContain('hunter')
     }
+    await press('Control+k')
+    await person.page.getByRole('dialog').getByRole('combobox').fill('/shape/u')
+    await person.page.getByRole('option', { name: '/shape/url' }).waitFor()
+    expect(await person.page.content()).not.toContain('hunter')
+    await press('Escape')
   })
 
   test('undoes all keys of one revision together, across subfolders', async () => {
@@ -527,7 +532,9 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     await person.button('hers').click()
     await type(' alone')
     await person.button('Log out').click()
+    await person.page.waitForURL(/#keys$/)
     await logIn('root')
+    await person.goTo('#keys?folder=/c/own/')
     await person.button('hers').waitFor()
     expect(await person.page.getByText('Unsaved drafts').count()).toBe(0)
     await person.button('Log out').click()

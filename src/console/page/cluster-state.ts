@@ -1,9 +1,9 @@
 /** The serving member's view of the cluster. One poll keeps it current for all pages. */
 
-import { batch, computed, effect, signal } from '@preact/signals'
+import { batch, computed, signal } from '@preact/signals'
 import type { MemberRequest, MemberResponse } from '../api-types.ts'
 import { ask, isSilence } from './server.ts'
-import { isLoggedOut, needsLogin } from './session.ts'
+import { needsLogin, userSignal } from './session.ts'
 import { t } from './texts.ts'
 
 const POLL_MS = 1000
@@ -15,7 +15,7 @@ const TIMEOUT_MS = 6000
 const REQUEST: MemberRequest = { seconds: 1 }
 
 /** The latest response, which is kept while the member is not responding. */
-export const member = signal<MemberResponse | undefined>(undefined)
+export const member = userSignal<MemberResponse | undefined>(undefined)
 /** When the member stopped responding; undefined while it responds. */
 export const silentSince = signal<number | undefined>(undefined)
 /** The error of the latest poll, if it failed. */
@@ -54,9 +54,6 @@ export function serverTime(): number {
 
 /** Polls for as long as the tab is open. */
 export function followCluster(): void {
-  effect(() => {
-    if (isLoggedOut.value) member.value = undefined
-  })
   const poll = async (): Promise<void> => {
     const isDue = serverTime() - (member.value?.time ?? 0) > HIDDEN_POLL_MS
     if (!document.hidden || isDue) await refreshCluster()

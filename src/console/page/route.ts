@@ -52,7 +52,14 @@ export function parameter(name: string): string | undefined {
  */
 export function setParameters(changes: Parameters): void {
   const { page, parameters } = route.peek()
-  const link = linkTo(page, { ...Object.fromEntries(parameters), ...changes })
+  replaceWith(linkTo(page, { ...Object.fromEntries(parameters), ...changes }))
+}
+
+export function clearParameters(): void {
+  replaceWith(linkTo(route.peek().page))
+}
+
+function replaceWith(link: string): void {
   history.replaceState(null, '', link)
   route.value = readRoute(link)
 }

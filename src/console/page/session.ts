@@ -1,6 +1,6 @@
 /** The login. frame/session-storage.ts keeps it across reloads and shares it between tabs. */
 
-import { batch, computed, signal } from '@preact/signals'
+import { batch, computed, effect, signal, type Signal } from '@preact/signals'
 
 export interface Session {
   readonly user: string
@@ -24,6 +24,15 @@ export function startSession(started: Session | null): void {
     session.value = started
     needsLogin.value = false
   })
+}
+
+/** For state outside the pages that names keys or users. A logout resets it. */
+export function userSignal<Value>(initial: Value): Signal<Value> {
+  const state = signal(initial)
+  effect(() => {
+    if (isLoggedOut.value && state.value !== initial) state.value = initial
+  })
+  return state
 }
 
 export function logOut(): void {

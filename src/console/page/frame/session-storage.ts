@@ -4,6 +4,7 @@
  */
 
 import { effect } from '@preact/signals'
+import { clearParameters } from '../route.ts'
 import { logOut, needsLogin, session, startSession, type Session } from '../session.ts'
 
 type Message =
@@ -26,6 +27,8 @@ export function keepSession(): void {
     if (current !== previous)
       tell(current ? { type: 'session', session: current } : { type: 'logged-out' })
     else if (isNeeded) tell({ type: 'wanted' })
+    // The address may name a key that the next user may not read.
+    if (previous !== null && current === null && isNeeded) clearParameters()
     previous = current
   })
   tabs.addEventListener('message', ({ data }: MessageEvent<Message>) => {

@@ -1,8 +1,9 @@
 /** Asks before a change, runs it, and stays open with the error if it fails. */
 
-import { signal, useSignal } from '@preact/signals'
+import { useSignal } from '@preact/signals'
 import type { ComponentChildren, JSX } from 'preact'
 import { writeBlocker } from '../cluster-state.ts'
+import { userSignal } from '../session.ts'
 import { t } from '../texts.ts'
 import { Dialog } from './dialog.tsx'
 import { Problem } from './problem.tsx'
@@ -17,7 +18,7 @@ export interface Question {
   readonly run: () => Promise<unknown>
 }
 
-const pending = signal<Question | undefined>(undefined)
+const pending = userSignal<Question | undefined>(undefined)
 
 export function confirmChange(question: Question): void {
   pending.value = question

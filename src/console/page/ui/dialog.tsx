@@ -28,6 +28,8 @@ export function Dialog({ label, onClose, class: name, children }: DialogProps): 
         event.preventDefault()
         onClose()
       }}
+      // A browser lets a page prevent only the first Escape.
+      onClose={({ currentTarget }) => currentTarget.isConnected && currentTarget.showModal()}
       onMouseDown={(event) => event.target === event.currentTarget && onClose()}
     >
       <div class="dialog">{children}</div>

@@ -1,8 +1,8 @@
 /** Short confirmations in a corner. They outlive the page that showed them. */
 
-import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useCommands } from '../commands.ts'
+import { userSignal } from '../session.ts'
 import { t } from '../texts.ts'
 
 export interface Toast {
@@ -15,7 +15,7 @@ const SHOWN_MS = 6000
 const SHOWN_WITH_ACTION_MS = 30_000
 const TOASTS_MAX = 3
 
-const toasts = signal<readonly Toast[]>([])
+const toasts = userSignal<readonly Toast[]>([])
 
 /** Returns a function that removes the toast early. */
 export function showToast(toast: Toast): () => void {

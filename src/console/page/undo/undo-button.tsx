@@ -6,11 +6,12 @@ import { shown, type Bytes } from '../bytes.ts'
 import { isStandby } from '../cluster-state.ts'
 import { mayWrite, mayWriteAnyKey } from '../own-permissions.ts'
 import { linkTo } from '../route.ts'
+import { userSignal } from '../session.ts'
 import type { Back, RevertTarget, Undo } from './revert-target.ts'
 import { t } from './texts.ts'
 
 /** The subject of the dialog, while it is open. */
-export const openTarget = signal<RevertTarget | undefined>(undefined)
+export const openTarget = userSignal<RevertTarget | undefined>(undefined)
 
 /** Increases after each revert that wrote something. Pages that do not watch reload on it. */
 export const revertCount = signal(0)
