@@ -81,11 +81,6 @@ export abstract class RaftState {
   /** The snapshot that this member has accepted but not installed yet. */
   offer: SnapshotOffer | undefined
 
-  /** The term of a leader that lacks committed entries. Its data and reads are ignored. */
-  contradictedTerm = -1
-  /** When that was last reported. */
-  contradictedTick = -Infinity
-
   /** The index that this follower has last acknowledged in this term. */
   acceptedIndex = 0
   /** The leader has entries, a commit index or a probe to send. */

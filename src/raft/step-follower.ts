@@ -1,5 +1,6 @@
 /** The follower: appends its leader's entries and forwards reads. */
 
+import { assert } from '../base/assert.ts'
 import { LOST_HISTORY } from '../base/damage.ts'
 import { holdProposal, onProposalRefused, refuseProposal } from './proposals.ts'
 import type { RaftLog } from './raft-log.ts'
@@ -12,21 +13,11 @@ import { onVoteRequest } from './votes.ts'
 const LOST_ENTRIES =
   'this member lacks entries that it has acknowledged: if its disk has gone back in time, replace the member'
 
-/** An operator reads the end of the log, so the error repeats. */
-const REPORT_TICKS = 100
-
 /** AppendEntries (Raft §5.3). */
 export function onAppend(raft: RaftState, message: MsgApp): void {
   const { log } = raft
   if (raft.offer !== undefined) return
-  if (contradictsCommitted(log, message)) {
-    if (raft.ticks >= raft.contradictedTick + REPORT_TICKS) {
-      raft.logger.error(LOST_HISTORY, { leader: message.from })
-      raft.contradictedTick = raft.ticks
-    }
-    raft.contradictedTerm = raft.term
-    return
-  }
+  assert(!contradictsCommitted(log, message), LOST_HISTORY)
   if (message.index < log.committed) {
     // All committed entries match; the leader may skip them.
     raft.accept(message.from, log.committed)
@@ -102,7 +93,6 @@ export function forwardReads(raft: RaftState): void {
 }
 
 function onReadIndexResp(raft: RaftState, message: MsgReadIndexResp): void {
-  if (raft.contradictedTerm === raft.term) return
   for (const context of raft.forwardedReads.takeAnswered(message.context)) {
     raft.readStates.push({ index: message.index, context })
   }
@@ -136,6 +126,6 @@ export const followerHandlers: HandlerTable = {
   MsgTimeoutNow: onTimeoutNow,
   MsgSnap(raft, message) {
     raft.heardLeader(message.from)
-    if (raft.contradictedTerm !== raft.term) onSnapshot(raft, message)
+    onSnapshot(raft, message)
   },
 }

@@ -5,6 +5,7 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { LOST_HISTORY } from '../../src/base/damage.ts'
 import type { ConfState, Entry, Message, SnapshotMetadata } from '../../src/raft/types.ts'
 import { Disk, encodeConfChange, Member } from './support/member.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
@@ -239,7 +240,13 @@ class Victim {
   #step(message: Message): void {
     const { raw } = this.member
     const before = raw.pendingSnapshot
-    raw.step(message)
+    try {
+      raw.step(message)
+    } catch (error) {
+      // The member stops before it takes anything from a leader that contradicts its commits.
+      if (!(error instanceof Error && error.message === LOST_HISTORY)) throw error
+      return this.member.restart()
+    }
     const taken = raw.pendingSnapshot
     if (taken !== undefined && taken !== before) this.#stage(taken)
   }

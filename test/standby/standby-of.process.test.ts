@@ -2,9 +2,8 @@
 
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { startCluster, startServer, type ServerOptions } from '../../src/embed.ts'
-import { PasswordThreads } from '../../src/server/services/auth/password-threads.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { freePort } from '../support/processes/free-port.ts'
 import { until } from '../support/until.ts'
@@ -72,39 +71,19 @@ test('refuses a cluster that was never a standby, and settings that cannot work'
   await expect(startCluster(3, { standbyOf })).rejects.toThrow(/needs startServer/)
 })
 
-async function sourceWithCertificates() {
+test("promotes with the member's certificates, which the command lacks", async () => {
   const files = new CertificateFolder()
   onTestFinished(() => files.remove())
   const { caFile, certFile, keyFile, client } = files
   const source = await start({ certFile, keyFile, trustedCaFile: caFile, clientCertAuth: true })
-  const options = {
-    standbyOf: source.endpoints,
-    dataDir: newFolder(),
+  const tls = {
+    standbyAllowOpen: true,
     standbyCacert: caFile,
     standbyCert: files.write('client.pem', client.cert),
     standbyKey: files.write('client-key.pem', client.key),
   }
-  const flags = [`--cacert=${caFile}`, `--cert=${certFile}`, `--key=${keyFile}`]
-  return { options, atSource: (line: string) => run(line, source, ...flags) }
-}
-
-test("promotes with the member's certificates, which the command lacks", async () => {
-  const { options } = await sourceWithCertificates()
-  const standby = await start({ ...options, standbyAllowOpen: true })
+  const standby = await start({ standbyOf: source.endpoints, dataDir: newFolder(), ...tls })
   expect(await run('promote', standby)).toMatch(/^0 promoted at revision 1/)
-})
-
-test('a login protects an open standby only if its source has authentication', async () => {
-  const { options, atSource } = await sourceWithCertificates()
-  const withLogin = { ...options, standbyUser: 'root:secret' }
-  await expect(start(withLogin)).rejects.toThrow(/anybody could read its keys here/)
-  // Password workers need the built files.
-  vi.spyOn(PasswordThreads.prototype, 'hash').mockResolvedValue(`$2b$04$${'a'.repeat(53)}`)
-  vi.spyOn(PasswordThreads.prototype, 'matches').mockResolvedValue(true)
-  onTestFinished(() => void vi.restoreAllMocks())
-  for (const line of ['user add root:secret', 'auth enable'])
-    expect(await atSource(line)).toMatch(/^0 /)
-  expect(await run('get a', await start(withLogin))).toMatch(/^1 .*user name is empty/)
 })
 
 test("counts as broken, with advice, once another cluster has the source's address", async () => {

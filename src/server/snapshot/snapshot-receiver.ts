@@ -63,10 +63,7 @@ export class SnapshotReceiver {
       logger.warn('refused a snapshot', { from: message.from, busy: this.#isBusy })
       return undefined
     }
-    if (this.#isOtherHistory(checkpoint)) {
-      logger.error(`refused a snapshot: ${LOST_HISTORY}`, { from: message.from })
-      return undefined
-    }
+    assert(!this.#isOtherHistory(checkpoint), LOST_HISTORY)
     this.#isBusy = true
     logger.info('receiving database snapshot', {
       'snapshot-index': message.snapshot.index,

@@ -111,8 +111,9 @@ describe.concurrent(FORCE, () => {
     } while ((await others[0]!.status()).term <= term)
 
     survivor.relaunch()
-    await survivor.waitForOutput(/have lost data that this member has.* --force-new-cluster/)
-    await stopAll(cluster)
+    await survivor.exited()
+    expect(survivor.output).toMatch(/have lost data that this member has.* --force-new-cluster/)
+    await Promise.all(others.map((member) => member.kill9()))
     force(survivor)
     await readyToServe(survivor)
     expect((await survivor.ok('KV.Range', { key }))['count']).toBe('1')

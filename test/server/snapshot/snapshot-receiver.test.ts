@@ -19,8 +19,8 @@ function membersWith(clientUrls: string[]) {
 test.for([
   ['accepts a later state', { revision: 5 }, true],
   ['leaves an outdated state to Raft', { revision: 4, appliedIndex: 9 }, true],
-  ['refuses a later state with a lower revision', { revision: 4 }, false],
-  ['refuses a state in which it has never run', { membership: membersWith([]) }, false],
+  ['stops at a later state with a lower revision', { revision: 4 }, false],
+  ['stops at a state in which it has never run', { membership: membersWith([]) }, false],
 ] as const)('a member at index 10 and revision 5 %s', ([, fields, isAccepted]) => {
   const membership = membersWith(['client'])
   const logger = recordingLogger()
@@ -35,6 +35,7 @@ test.for([
   const later = { appliedIndex: 20, appliedTerm: 2, revision: 15, membership }
   const checkpoint = { ...initialCheckpoint(CLUSTER_ID, MEMBER_ID), ...later, ...fields }
   const message = { snapshot: { index: checkpoint.appliedIndex, term: 2 } } as MsgSnap
-  expect(receiver.receive(message, encodeCheckpoint(checkpoint)) !== undefined).toBe(isAccepted)
-  expect(logger.messages.join().includes('have lost data')).toBe(!isAccepted)
+  const receive = () => receiver.receive(message, encodeCheckpoint(checkpoint))
+  if (isAccepted) expect(receive()).toBeDefined()
+  else expect(receive).toThrow('have lost data')
 })
