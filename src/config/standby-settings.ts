@@ -11,13 +11,7 @@ export interface StandbySettings {
   /** An empty name means no file. */
   readonly tls: Readonly<Record<'caFile' | 'certFile' | 'keyFile', string>> | undefined
   readonly user: { readonly name: string; readonly password: string } | undefined
-  /** The source gets a certificate, but only its logins can protect the keys here. */
-  readonly needsLogins: boolean
 }
-
-export const OPEN_STANDBY =
-  'the source needs --standby-cert, but anybody could read its keys here: listen for clients ' +
-  'on https:// with --trusted-ca-file, or add --standby-allow-open'
 
 const FILES = ['standby-cacert', 'standby-cert', 'standby-key'] as const
 
@@ -50,17 +44,20 @@ export function standbySettingsOf(
       'the login needs both parts: --standby-user name:password, or --standby-password',
     )
   }
-  // The standby gets its source's logins, but only its own flags can require certificates.
-  const needsLogins =
-    certFile !== '' && !settings['standby-allow-open'] && hasOpenPort(settings, clientTls)
-  if (needsLogins && name === '') throw new InvalidSetting(OPEN_STANDBY)
-  return { endpoints, tls, user: name === '' ? undefined : { name, password }, needsLogins }
+  // A login is no substitute: the standby follows when its source turns authentication off.
+  if (certFile !== '') refuseOpenPorts(settings, clientTls)
+  return { endpoints, tls, user: name === '' ? undefined : { name, password } }
 }
 
-function hasOpenPort(settings: Settings, tls: TlsSettings | undefined): boolean {
+function refuseOpenPorts(settings: Settings, tls: TlsSettings | undefined): void {
   const urls = [...settings['listen-client-urls'], ...settings['listen-client-http-urls']]
   const isGuarded = tls !== undefined && needsClientCertificate(tls)
-  return !isGuarded || urls.some((url) => !isSecure(url) && !isLoopback(url))
+  const hasPlainPort = urls.some((url) => !isSecure(url) && !isLoopback(url))
+  if ((isGuarded && !hasPlainPort) || settings['standby-allow-open']) return
+  throw new InvalidSetting(
+    'the source needs --standby-cert, but anybody could read its keys here: listen for clients ' +
+      'on https:// with --trusted-ca-file, or add --standby-allow-open',
+  )
 }
 
 const CLIENT_TLS = {

@@ -11,7 +11,7 @@ import { EtcdClient, type ClientOptions } from '../client/etcd-client.ts'
 import { localClientOptions } from '../client/local-client.ts'
 import type { Config } from '../config/config.ts'
 import { GRPC_OVERHEAD_BYTES } from '../config/server-options.ts'
-import { OPEN_STANDBY, type StandbySettings } from '../config/standby-settings.ts'
+import type { StandbySettings } from '../config/standby-settings.ts'
 import type { Seed } from '../server/bootstrap/seed.ts'
 import type { RestoredIdentity } from '../server/etcd-files/etcd-restore.ts'
 import { removeAbandonedTemporaryFiles } from '../server/etcd-files/temporary-file.ts'
@@ -37,11 +37,8 @@ export class MemberStandby {
   readonly #config: Config
   readonly #from: ClientOptions
   readonly #logger: Logger
-  readonly #needsLogins: boolean
 
-  constructor(config: Config, settings: StandbySettings, logger: Logger) {
-    const { endpoints, tls, user } = settings
-    this.#needsLogins = settings.needsLogins
+  constructor(config: Config, { endpoints, tls, user }: StandbySettings, logger: Logger) {
     this.#config = config
     this.#logger = logger
     const credentials = tls && clientCredentials(tls.caFile, tls.certFile, tls.keyFile, logger)
@@ -117,10 +114,6 @@ export class MemberStandby {
         'the source is fenced or damaged; if this cluster had taken over from it, restore a ' +
           'backup instead, and remove --standby-of',
       )
-    }
-    if (this.#needsLogins) {
-      const auth = await withClient(from, (client) => sourceOver(client, from).authMark())
-      if (auth?.enabled !== true) return OPEN_STANDBY
     }
     await removeAbandonedTemporaryFiles(dataDirectory, 0)
     const { createStandby } = await import('../standby/creation.ts')

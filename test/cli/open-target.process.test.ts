@@ -84,7 +84,7 @@ test('make-mirror copies from a cluster with logins to an open one only with the
 test('a follower with a certificate refuses an open standby, and no other', async () => {
   const words = ['standby', '--from', urls.certificates, ...credentials('certificates', '--from-')]
   expect((await run('open', ...words)).output).toMatch(REFUSAL)
-  expect((await run('open', ...words, '--from-user=root:unused')).output).toMatch(REFUSAL)
+  expect((await run('logins', ...words, '--from-user=root:secret')).output).toMatch(REFUSAL)
   expect((await run('open', ...words, '--allow-open-target')).output).toContain('not a standby')
   expect((await run('certificates', ...words)).output).toContain('not a standby')
 })

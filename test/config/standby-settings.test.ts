@@ -20,15 +20,15 @@ function parse(urls: string, flags: string): object {
 test.each([
   ['has no TLS', 'http://127.0.0.1:2379', ''],
   ['asks for no certificate', 'https://10.0.0.1:2379', OWN],
+  ['relies on logins', 'https://10.0.0.1:2379', `${OWN} --standby-user=root:secret`],
   ['has a plain port too', 'https://10.0.0.1:2379,http://10.0.0.1:2378', GUARDED],
-])('a standby with only a certificate is refused if it %s', (_, urls, flags) => {
+])('a standby with a certificate is refused if it %s', (_, urls, flags) => {
   const message = expect.stringContaining('--standby-allow-open')
   expect(parse(urls, flags)).toMatchObject({ message })
 })
 
 test.each([
   ['requires certificates', 'https://10.0.0.1:2379,http://127.0.0.1:2378', GUARDED],
-  ['gets logins from its source', 'http://10.0.0.1:2379', '--standby-user=root:secret'],
   ['has --standby-allow-open', 'http://10.0.0.1:2379', '--standby-allow-open'],
 ])('a standby with a certificate starts if it %s', (_, urls, flags) => {
   expect(parse(urls, flags)).toHaveProperty('config.standbyOf.tls')

@@ -141,11 +141,21 @@ describe.skipIf(isMissing(HELM))(suiteName('the chart', HELM), () => {
   })
 
   test.each([
+    [{ tls: { enabled: true } }, {}, false],
+    [{}, { allowOpen: true }, true],
+  ])('accepts a standby with a certificate and %j %j', (values, more, isOpen) => {
+    const standby = { of: 'b:2379', clientSecret: 'theirs', ...more }
+    const members = JSON.stringify(only(render({ ...values, standby }), 'StatefulSet'))
+    expect(members.includes('ETCD_STANDBY_ALLOW_OPEN')).toBe(isOpen)
+  })
+
+  test.each([
     [{ replicas: 5 }, /replicas/],
     [{ podLabels: { app: 'mine' } }, /podLabels cannot set "app"/],
     [{ backup: { to: '/backups' } }, /together with backup.existingClaim/],
     [{ backup: { restoreIfEmpty: true } }, /needs backup.to/],
     [{ backup: { to: 's3://a', restoreIfEmpty: true }, standby: { of: 'b:2379' } }, /choose one/],
+    [{ standby: { of: 'b:2379', clientSecret: 'theirs' } }, /standby.allowOpen/],
     [{ members: 0 }, /members/],
     [{ auth: { enabled: true } }, /auth.enabled needs auth.passwordSecret/],
     [{ auth: { roles: { config: [{ access: 'read' }] } } }, /roles/],

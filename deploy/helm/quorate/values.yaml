@@ -112,6 +112,8 @@ standby:
   caSecret: ''
   clientSecret: ''
   passwordSecret: ''
+  # With clientSecret, this release must require client certificates too, unless this is set.
+  allowOpen: false
 
 # Pods always have prometheus.io annotations. These objects are for the Prometheus Operator.
 monitoring:

@@ -16,7 +16,8 @@ export async function refuseOpenTarget(
   target: ClientOptions,
 ): Promise<void> {
   const hasCredentials = (source.user ?? source.token ?? source.tls?.credentials) !== undefined
-  if (hasCredentials && !(await isOpen(source)) && (await isOpen(target))) {
+  const isProtected = hasCredentials && (await requirementOf(source)) !== 'nothing'
+  if (isProtected && (await requirementOf(target)) === 'nothing') {
     throw openTargetError(target, 'enable logins or require client certificates there')
   }
 }
@@ -28,8 +29,10 @@ export function openTargetError({ endpoints }: ClientOptions, advice: string): E
   )
 }
 
-/** Whether a client without a login and a certificate can read. Rejects if no server answers. */
-export async function isOpen(options: ClientOptions): Promise<boolean> {
+/** Returns the first thing that a client needs in order to read. Rejects if no server answers. */
+export async function requirementOf(
+  options: ClientOptions,
+): Promise<'certificate' | 'login' | 'nothing'> {
   // A failed handshake shows that a certificate is required only if one with ours succeeds.
   await withClient(options, ({ cluster }) => cluster.memberList({ linearizable: false }))
   // This client sends nothing secret, so it need not verify the server.
@@ -38,10 +41,10 @@ export async function isOpen(options: ClientOptions): Promise<boolean> {
     await withClient({ ...options, tls, user: undefined, token: undefined }, ({ kv }) =>
       kv.range({ key: ZERO_KEY, countOnly: true, serializable: true }),
     )
-    return true
+    return 'nothing'
   } catch (error) {
-    if (isRefusal(error, 'user-empty', 'permission-denied')) return false
-    if (error instanceof DialError && options.tls?.credentials !== undefined) return false
+    if (isRefusal(error, 'user-empty', 'permission-denied')) return 'login'
+    if (error instanceof DialError && options.tls?.credentials !== undefined) return 'certificate'
     throw error
   }
 }

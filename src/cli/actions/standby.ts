@@ -32,7 +32,7 @@ import { print, printText, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { sourceOptions, type SourceFlags } from '../source-flags.ts'
 import { withInterruption } from './interruption.ts'
-import { isOpen, openTargetError, type OpenTargetFlags } from './open-target.ts'
+import { openTargetError, requirementOf, type OpenTargetFlags } from './open-target.ts'
 
 interface StandbyFlags extends SourceFlags, OpenTargetFlags {
   readonly create?: string
@@ -75,7 +75,7 @@ export async function standby({ flags, options }: Invocation<[], StandbyFlags>):
       await serveMetrics(flags.listenMetricsUrl, standbyMetrics(follower))
     }
     exitOnSignal()
-    // The standby gets its source's logins, but only its own flags can require certificates.
+    // A login is no substitute: the standby follows when its source turns authentication off.
     if (Boolean(flags.fromCert) && flags.allowOpenTarget !== true) await refuseOpenStandby(options)
     await follower.run(new AbortController().signal)
     print(['the standby was promoted, and no longer follows its source'])
@@ -86,7 +86,7 @@ export async function standby({ flags, options }: Invocation<[], StandbyFlags>):
 async function refuseOpenStandby(options: ClientOptions): Promise<void> {
   for (let failures = 0; ; failures++, await delay(RETRY_MS)) {
     try {
-      if (!(await isOpen(options))) return
+      if ((await requirementOf(options)) === 'certificate') return
       throw openTargetError(options, 'start the standby with --trusted-ca-file')
     } catch (error) {
       if (!isTemporary(error)) throw error

@@ -100,7 +100,7 @@ describeInKubernetes('a release with TLS and users', [], (namespaceFor) => {
       clientSecret: 'quorate-client-tls',
       passwordSecret: 'passwords',
     }
-    await standby.helm('install', { ...common, standby: { of, ...secrets } })
+    await standby.helm('install', { ...common, standby: { of, ...secrets, allowOpen: true } })
     await standby.rolledOut()
     expect(podsOf(standby, 'users')).toHaveLength(0)
     expect(await standby.quorate('quorate-0', AS_ROOT, 'get', 'color')).toBe(BLUE)

@@ -34,6 +34,11 @@
 {{- if .clientSecret }}
 - { name: ETCD_STANDBY_CERT, value: /source-tls/tls.crt }
 - { name: ETCD_STANDBY_KEY, value: /source-tls/tls.key }
+{{- if .allowOpen }}
+- { name: ETCD_STANDBY_ALLOW_OPEN, value: 'true' }
+{{- else if not (and $.Values.tls.enabled $.Values.tls.clientAuth) }}
+{{- fail "the source needs a client certificate, but this standby would not: set tls.enabled with tls.clientAuth, or standby.allowOpen" }}
+{{- end }}
 {{- end }}
 {{- with .passwordSecret }}
 - { name: ETCD_STANDBY_USER, value: root }
