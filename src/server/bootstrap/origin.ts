@@ -346,7 +346,7 @@ async function joinOf(
 ): Promise<Origin> {
   const paired = await pair(name, local, remote, resolve)
   if (!paired.ok) {
-    const hint = local.length > remote.members.length ? `: ${addHint(name, local)}` : ''
+    const hint = local.length === remote.members.length ? '' : `: ${listHint(name, local, remote)}`
     const reason = paired.reason + hint
     return { ok: false, message: `error validating peerURLs ${show(remote)}: ${reason}` }
   }
@@ -397,6 +397,14 @@ function otherPeerUrls(name: string, members: readonly InitialMember[]): string[
 export function addHint(name: string, members: readonly InitialMember[]): string {
   const { peerUrls = [] } = members.find((member) => member.name === name) ?? {}
   return `add this member with etcdctl member add ${name} --learner --peer-urls=${peerUrls.join()}`
+}
+
+/** Says how to make `--initial-cluster` and the cluster agree on the members. */
+function listHint(name: string, local: readonly InitialMember[], remote: RemoteCluster): string {
+  const own = local.find((member) => member.name === name)?.peerUrls ?? []
+  return remote.members.some(({ peerUrls }) => haveCommonUrl(own, peerUrls))
+    ? 'list exactly these members in --initial-cluster'
+    : `${addHint(name, local)}, and use the --initial-cluster that it prints`
 }
 
 type Paired =

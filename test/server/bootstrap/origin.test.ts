@@ -216,7 +216,15 @@ describe('joining', () => {
       'error validating peerURLs {ClusterID:00000000000000c1 Members:[' +
         '{ID:00000000000000aa Name:a PeerURLs:[http://127.0.0.1:1]} ' +
         '{ID:00000000000000bb Name:b PeerURLs:[http://127.0.0.1:2]}]}: member count is unequal: ' +
-        'add this member with etcdctl member add c --learner --peer-urls=http://127.0.0.1:3',
+        'add this member with etcdctl member add c --learner --peer-urls=http://127.0.0.1:3, ' +
+        'and use the --initial-cluster that it prints',
+    )
+  })
+
+  test('does not ask for an addition that has been made, if the list has a member too many', async () => {
+    const members = [member('a'), member('c')]
+    expect(await failure(joining(), { [URLS.a]: { ...REMOTE, members } })).toMatch(
+      /member count is unequal: list exactly these members in --initial-cluster$/,
     )
   })
 
