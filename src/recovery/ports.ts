@@ -1,6 +1,6 @@
 /** A running member, as its backup sees it. In a server, the calls cross from another thread. */
 
-import type { ClusterRole, Signature } from '../backup/ownership/member-notes.ts'
+import type { ClusterRole, MemberNote, Signature } from '../backup/ownership/member-notes.ts'
 import type { MemberPolls } from '../backup/sources/member-polls.ts'
 import type { Remote } from '../backup/sources/port-calls.ts'
 import type { TailCalls } from '../backup/sources/revision-tail.ts'
@@ -27,6 +27,8 @@ export interface MemberCalls extends MemberPolls, TailCalls, ChangeCalls {
   liftFence(): Promise<boolean>
   /** Asks the other members that have started. */
   peers(): Promise<OtherMember[]>
+  /** See `isAnyRunning`. */
+  isAnyRunning(clusterIds: readonly string[], notes: readonly MemberNote[]): Promise<boolean>
   log(level: 'info' | 'warn', text: string): void
 }
 

@@ -15,6 +15,7 @@ import type { MemberBackup } from '../../recovery/jobs/member-backup.ts'
 import { identitySettingsOf } from '../../recovery/jobs/member-calls.ts'
 import { MEMORY_FILE } from '../../recovery/repository/old-memory.ts'
 import type { MemberCalls } from '../../recovery/ports.ts'
+import type { QueryCluster } from '../../server/bootstrap/origin.ts'
 import type { MemberServer } from '../../server/server.ts'
 import type { SupervisedJob } from '../../server/supervisor.ts'
 import type { ThreadData } from './backup-worker.ts'
@@ -33,6 +34,7 @@ export interface BackedUpMember {
   /** Undefined for a member in memory. */
   readonly memberFolder: string | undefined
   readonly ownsProcess: boolean
+  readonly query: QueryCluster
 }
 
 export function threadedBackupJobs(
@@ -40,7 +42,7 @@ export function threadedBackupJobs(
   settings: BackupSettings,
   logger: Logger,
 ): SupervisedJob[] {
-  const { server, config, asked, memberFolder, ownsProcess } = member
+  const { server, config, asked, memberFolder, ownsProcess, query } = member
   const accept = localPort(server, logger)
   const files = {
     memoryPath: memberFolder && join(memberFolder, MEMORY_FILE),
@@ -51,6 +53,7 @@ export function threadedBackupJobs(
     server,
     settings,
     logger,
+    query,
     tailBytes: config.memory.backupTailBytes,
     ...identitySettingsOf(config, asked),
     start: (calls) => startThread({ settings, ownsProcess, ...files }, calls, accept),

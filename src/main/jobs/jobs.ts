@@ -22,7 +22,8 @@ export async function startJobs(
   if (config.backup !== undefined) {
     const { threadedBackupJobs } = await import('./backup-thread.ts')
     const memberFolder = await surroundings.memberFolder?.()
-    const member = { server, config, asked, memberFolder, ownsProcess: surroundings.ownsProcess }
+    const { ownsProcess, query } = surroundings
+    const member = { server, config, asked, memberFolder, ownsProcess, query }
     jobs.push(...threadedBackupJobs(member, config.backup, log.logger('backup')))
   }
   if (config.standbyOf !== undefined) {

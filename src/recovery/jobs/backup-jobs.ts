@@ -21,6 +21,7 @@ import {
 } from '../../codec/generated/quoratepb.ts'
 import type { BackupSettings } from '../../config/backup-settings.ts'
 import { NO_MEMBER } from '../../raft/types.ts'
+import type { QueryCluster } from '../../server/bootstrap/origin.ts'
 import type { MemberServer } from '../../server/server.ts'
 import { JOB_STOP_MS, type SetProblem, type SupervisedJob } from '../../server/supervisor.ts'
 import { delay } from '../../server/turn.ts'
@@ -50,6 +51,7 @@ export interface MemberJobParts extends IdentitySettings {
   readonly server: MemberServer
   readonly settings: BackupSettings
   readonly start: StartBackup
+  readonly query: QueryCluster
   readonly tailBytes?: number
   readonly logger: Logger
 }

@@ -13,9 +13,10 @@ import {
 import { decodePlaceUse, type PlaceUse } from '../../codec/generated/quoratepb.ts'
 import type { Config } from '../../config/config.ts'
 import type { ClusterMember } from '../../server/apply/membership.ts'
-import { founding } from '../../server/bootstrap/origin.ts'
+import { founding, type QueryCluster } from '../../server/bootstrap/origin.ts'
 import type { AppliedState } from '../../server/member-view.ts'
 import type { MemberServer } from '../../server/server.ts'
+import { isAnyRunning } from '../repository/rival-probe.ts'
 import { signatureOf } from '../repository/signature.ts'
 import type { MemberCalls, OwnFacts, OtherMember, RestartSettings } from '../ports.ts'
 import { restoreFlagsOf } from '../restore/restore-flags.ts'
@@ -31,6 +32,7 @@ export interface IdentitySettings {
 export interface MemberCallParts extends IdentitySettings {
   readonly server: MemberServer
   readonly location: string
+  readonly query: QueryCluster
   readonly tails: RevisionTails
   readonly isWriter: () => boolean
   readonly isStarting: () => boolean
@@ -58,6 +60,7 @@ export function memberCalls(parts: MemberCallParts): MemberCalls {
     onReplaced: (repositoryId, mayFence) => onReplaced(parts, repositoryId, mayFence),
     liftFence: () => setFence(parts, false),
     peers: () => peersOf(server),
+    isAnyRunning: (clusterIds, notes) => isAnyRunning(clusterIds, notes, parts.query),
     log: (level, text) => logger[level](text),
   }
 }

@@ -144,7 +144,11 @@ export class OwnerNumber {
     const isFirst = this.#watch === undefined
     const watch = (this.#watch ??= new WriterWatch(store, rivals, beganMs, clusterId))
     const result = watch.onListing(catalog.names, beganMs, clock.nowMs())
-    if (result === 'live') {
+    const isAnswering =
+      result === 'quiet' &&
+      isTakeover(rivals, facts) &&
+      (await member.isAnyRunning(rivals, survey.notes))
+    if (result === 'live' || isAnswering) {
       const placeId = owner?.id ?? NO_REPOSITORY_ID
       // A restored cluster must not serve beside its original.
       const mayFence = facts.isWriter && isTakeover(rivals, facts)

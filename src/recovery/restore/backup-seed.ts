@@ -15,10 +15,12 @@ import { leaveRestoreNote } from '../../backup/ownership/restore-note.ts'
 import { assert } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
+import type { QueryCluster } from '../../server/bootstrap/origin.ts'
 import type { OfferTexts, Seed } from '../../server/bootstrap/seed.ts'
 import type { restoreHistory } from '../../server/etcd-files/etcd-restore.ts'
 import { surveyRepository, type SavedState, type Survey } from '../repository/repository-survey.ts'
 import type { RepositoryName } from '../repository/repository-texts.ts'
+import { isAnyRunning } from '../repository/rival-probe.ts'
 import { LISTING_INTERVAL_MS, WriterWatch } from '../repository/writer-watch.ts'
 import { decodeOffer, encodeOffer, offerOf, type Offer } from './offer.ts'
 import { chooseMember, type Offers } from './restore-choice.ts'
@@ -36,6 +38,7 @@ export interface StartParts {
   readonly signature: Signature
   readonly repository: RepositoryName
   readonly openStore: () => Promise<BackupStore>
+  readonly query: QueryCluster
   readonly clock: BackupClock
   readonly logger: Logger
   /** Ends a wait. */
@@ -170,7 +173,7 @@ export class BackupSeed implements Seed {
 
   /** A cluster with copied flags must not restore, and then replace, one that is running. */
   async #outlastOwner(store: BackupStore, survey: Survey, state: SavedState): Promise<void> {
-    const { repository, clock, logger, signal } = this.#parts
+    const { repository, clock, logger, signal, query } = this.#parts
     const clusterIds = [state.plan.clusterId, ...ownersOf(survey.owner)]
     const watch = new WriterWatch(store, clusterIds, clock.nowMs())
     for (let listings = 0; ; listings++, await clock.sleep(LISTING_INTERVAL_MS)) {
@@ -178,8 +181,9 @@ export class BackupSeed implements Seed {
       const beganMs = clock.nowMs()
       const names = (await listWithRecords(store, 'quorate-')).map(({ name }) => name)
       const result = watch.onListing(names, beganMs, clock.nowMs())
-      if (result === 'quiet') return
-      if (result === 'live') throw new Error(liveWriterText(repository, state, this.#remedies()))
+      if (result === 'quiet' && !(await isAnyRunning(clusterIds, survey.notes, query))) return
+      if (result !== 'watching')
+        throw new Error(liveWriterText(repository, state, this.#remedies()))
       if (listings > 0) continue
       const fields = { place: repository.location, seconds: watch.seconds }
       logger.warn('no member has data; waiting to see that no cluster writes the backup', fields)

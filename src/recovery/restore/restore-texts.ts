@@ -111,7 +111,7 @@ export function liveWriterText(
   remedies: RestoreRemedies,
 ): string {
   return (
-    `a running cluster writes to ${location}: if this member belongs to it, add the others to ` +
+    `a running cluster backs up to ${location}: if this member belongs to it, add the others to ` +
     '--initial-cluster; otherwise give this cluster its own --backup-to; to replace that cluster, ' +
     `stop it, and ${remedies.toRestore(targetOf(state))}`
   )

@@ -45,7 +45,7 @@ export interface OriginSearchPorts {
   readonly logger: Logger
 }
 
-export type BackupPorts = Omit<StartParts, 'config' | 'logger' | 'signal'>
+export type BackupPorts = Omit<StartParts, 'config' | 'logger' | 'query' | 'signal'>
 
 export class OriginSearch {
   /** Answers other members that ask whether this one has data. */
@@ -154,8 +154,8 @@ export class OriginSearch {
 
   async #startParts(config: Config): Promise<StartParts | undefined> {
     if (config.backup === undefined) return undefined
-    const { logger } = this.#ports
-    return { ...(await this.#ports.backup()), config, logger, signal: this.#abort.signal }
+    const { logger, query } = this.#ports
+    return { ...(await this.#ports.backup()), config, logger, query, signal: this.#abort.signal }
   }
 
   /** Returns the data that a new cluster starts with, if the settings name any. */

@@ -175,7 +175,7 @@ test.concurrent('a twin with the same token restores at new addresses, but not w
   await production.kill9()
   production.relaunch()
   await Promise.race([twin.exited(), twin.waitForOutput(/restoring the backup/)])
-  expect(twin.output).toContain('a running cluster writes to')
+  expect(twin.output).toContain('a running cluster backs up to')
   await production.kill9()
   twin.relaunch()
   await readyToServe(twin)
@@ -215,6 +215,30 @@ test.concurrent("a rehearsal with production's flags accepts no write, and leave
   await put(production, 'later')
   expect(clustersIn(repository)).toEqual(new Set([(await production.status()).clusterId]))
   await restorable(production)
+})
+
+test.concurrent('no restore replaces a running cluster that has lost its mount', async (test) => {
+  const [shared, mount] = [bed.temporaryDirectory(), join(bed.temporaryDirectory(), 'backups')]
+  symlinkSync(shared, mount)
+  const args = ['--backup-to', mount]
+  const production = (await bed.startCluster({ test, size: 1, token: 'production', args })).member(
+    0,
+  )
+  await saved(production, await put(production, 'production'))
+  await noted([production])
+  rmSync(mount)
+  mkdirSync(mount)
+  await failing(production, 'backup')
+
+  const twin = await emptyMember(test)
+  twin.launch(flagsOf(twin, 'production', shared))
+  await Promise.race([twin.exited(), twin.waitForOutput(/restoring the backup/)])
+  expect(twin.output).toContain('a running cluster')
+  await restoreInto(twin, shared)
+  twin.relaunch()
+  await twin.waitForOutput(/ready to serve client requests/)
+  expect(await twin.call('KV.Put', { key: Buffer.from('twin') })).toMatchObject(FENCED)
+  await put(production, 'later')
 })
 
 test.concurrent('production gets its repository back from a rehearsal that ran while it was down', async (test) => {

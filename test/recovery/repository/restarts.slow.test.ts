@@ -103,7 +103,7 @@ test.concurrent.for([
     twin.launch([...args, ...TOKEN])
     await twin.waitForOutput(/to see that no|now belongs/)
     await restart(member, member.arguments)
-    const verdict = /a job failed|now belongs|restoring the backup|a running cluster writes/
+    const verdict = /a job failed|now belongs|restoring the backup|a running cluster backs up/
     await twin.waitForOutput(verdict)
     expect(twin.output).not.toMatch(/now belongs|restoring the backup/)
     await saved(member, await put(member, 'later'))
@@ -128,7 +128,7 @@ test.concurrent('a restored member that still watches is not taken for dead', as
   await twin.waitForOutput(/to see that no/)
   await restart(member, member.arguments)
   await member.waitForOutput(/watching/)
-  await twin.waitForOutput(/restoring the backup|a running cluster writes/)
+  await twin.waitForOutput(/restoring the backup|a running cluster backs up/)
   expect(twin.output).not.toContain('restoring the backup')
   await saved(member, await put(member, 'later'))
   expect(readdirSync(repository).join()).not.toContain('.watching')

@@ -90,7 +90,8 @@ async function partsOf(name: string, repository: string, names: string[], token 
     sleep: async (ms: number) => void (nowMs += ms),
   }
   const logger = recordingLogger()
-  return { ...backupPorts(config), config, clock, logger, signal } satisfies StartParts
+  const query = async () => ({ ok: false, reason: 'no member runs' }) as const
+  return { ...backupPorts(config), config, clock, logger, query, signal } satisfies StartParts
 }
 
 /** Returns the name of the member that acts, and its refusal. */

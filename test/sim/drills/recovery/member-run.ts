@@ -196,6 +196,7 @@ export class MemberRun {
       server,
       settings,
       logger,
+      query: this.#ports.query,
       ...identitySettingsOf(config, config),
       start: (calls) =>
         (this.#backup = startBackupThread({ ...this.#parts, server, settings, storeFor }, calls)),
