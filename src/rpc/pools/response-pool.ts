@@ -90,7 +90,7 @@ export interface PoolLimits {
  * Thrown to abort a read that found no room. No client sees it, so all reads share one instance,
  * which saves capturing a stack trace for each.
  */
-const NO_ROOM = new StatusError(STATUS.UNAVAILABLE, 'there is no room for the response')
+export const NO_ROOM = new StatusError(STATUS.UNAVAILABLE, 'there is no room for the response')
 
 export class ResponsePool {
   readonly #governor: MemoryGovernor

@@ -30,6 +30,16 @@ export interface SlowRequest {
   readonly stages: Stages
 }
 
+export type ReadRequest =
+  | { readonly case: 'range'; readonly value: RangeRequest }
+  | { readonly case: 'txn'; readonly value: TxnRequest }
+
+interface ReadOutcome {
+  /** The number of keys in the range. */
+  readonly keyCount: number | undefined
+  readonly error: string | undefined
+}
+
 const INTERVAL_MS = 1000
 /** The number of requests to keep. */
 const LAST_MAX = 200
@@ -97,18 +107,17 @@ export class SlowRequests {
     this.#keep(tookMs, about, { [isHeld ? 'no-leader-ms' : 'majority-ms']: tookMs })
   }
 
-  /** `count` is the number of keys in the range. A page of a list returns only the first ones. */
-  onRange(
-    { key, rangeEnd, limit, countOnly }: RangeRequest,
-    count: number,
+  onRead(
+    request: ReadRequest,
+    { keyCount, error }: ReadOutcome,
     tookMs: number,
     stages: Stages,
     caller: Caller,
   ): void {
-    const isPage = limit > 0 && limit < count && !countOnly
-    const counts = isPage ? { keys: limit, 'more-keys': count - limit } : { keys: count }
-    const about = { request: 'range', ...rangeFields(key, rangeEnd), ...counts }
-    this.#warn(tookMs, { ...about, ...clientFields(caller) }, stages)
+    const what =
+      request.case === 'txn' ? txnFields(request.value) : listFields(request.value, keyCount)
+    const about = { request: request.case, ...what, ...clientFields(caller) }
+    this.#warn(tookMs, error === undefined ? about : { ...about, error }, stages)
   }
 
   /** Call periodically. */
@@ -171,9 +180,18 @@ function writeFields({ type, data }: Pick<Entry, 'type' | 'data'>): LogFields {
   }
 }
 
-/** The first compared key describes a transaction best. */
+/** A page of a list returns only the first keys of its range. */
+function listFields({ key, rangeEnd, limit, countOnly }: RangeRequest, count?: number): LogFields {
+  if (count === undefined) return rangeFields(key, rangeEnd)
+  const isPage = limit > 0 && limit < count && !countOnly
+  const counts = isPage ? { keys: limit, 'more-keys': count - limit } : { keys: count }
+  return { ...rangeFields(key, rangeEnd), ...counts }
+}
+
+/** The first compared key describes a transaction best, and otherwise its first read. */
 function txnFields({ compare, success, failure }: TxnRequest): LogFields {
-  const [first] = compare
+  const request = success[0]?.request
+  const first = compare[0] ?? (request?.case === 'requestRange' ? request.value : undefined)
   return {
     ...(first === undefined ? {} : rangeFields(first.key, first.rangeEnd)),
     operations: success.length + failure.length,

@@ -8,7 +8,7 @@
  * call again.
  */
 
-import type { Soon } from '../../base/pending.ts'
+import { watched, type Soon } from '../../base/pending.ts'
 import type { Clock } from '../../base/ports.ts'
 import { isFence } from '../../client/fence.ts'
 import type { Store } from '../../mvcc/store.ts'
@@ -23,7 +23,8 @@ import {
 } from '../../codec/generated/etcdserverpb.ts'
 import type { Alarms } from '../apply/alarms.ts'
 import { etcdError } from '../errors.ts'
-import type { OperationCounts } from '../monitoring/metric-sources.ts'
+import { ReadMeter, type ReadInstruments } from '../monitoring/read-meter.ts'
+import type { ReadRequest } from '../monitoring/slow-requests.ts'
 import { PendingRead } from './pending-read.ts'
 import { RangeExecution, type IsOver } from '../apply/range.ts'
 import { RangeEncoder, type EncodableRange } from './range-encoding.ts'
@@ -54,30 +55,16 @@ const UNCOUNTED_BYTES = 2048
 /** A streamed range holds one message as records and as bytes, and the records of the next. */
 const STREAMED_MESSAGES = 3
 
-/** Called for each completed range, with the time spent waiting and working. */
-export type OnRange = (
-  request: RangeRequest,
-  found: { readonly count: number },
-  waitedMs: number,
-  workMs: number,
-  caller: Caller,
-) => void
-
-type ReadRequest =
-  | { readonly case: 'range'; readonly value: RangeRequest }
-  | { readonly case: 'txn'; readonly value: TxnRequest }
-
 export interface KvReadParts {
   readonly store: Store
   readonly alarms: Alarms
   readonly readIndex: ReadIndex
   readonly headers: ResponseHeaders
-  readonly operations: OperationCounts
   readonly reads: SlicedReads
   /** Throws a StatusError if the caller may not read the keys. */
   readonly access: { check(request: ReadRequest, caller: Caller): void }
   readonly clock: Clock
-  readonly onRange: OnRange
+  readonly instruments: ReadInstruments
 }
 
 export class KvReads {
@@ -92,9 +79,37 @@ export class KvReads {
 
   /** Avoids a promise where it can, and may throw synchronously. */
   startRange(request: RangeRequest, caller: Caller): EncodableRange | Soon<EncodableRange> {
+    return this.#metered({ case: 'range', value: request }, caller, (meter) =>
+      this.#indexedRange(request, caller, meter),
+    )
+  }
+
+  /** Every read passes through here. */
+  #metered<Answer>(
+    request: ReadRequest,
+    caller: Caller,
+    read: (meter: ReadMeter) => Answer,
+  ): Answer {
+    const meter = new ReadMeter(this.#parts.instruments, request, caller)
+    let answer: Answer
+    try {
+      answer = read(meter)
+    } catch (error) {
+      meter.onFailure(error)
+      throw error
+    }
+    return watched(answer, meter) as Answer
+  }
+
+  #indexedRange(
+    request: RangeRequest,
+    caller: Caller,
+    meter: ReadMeter,
+  ): EncodableRange | Soon<EncodableRange> {
     const { readIndex } = this.#parts
-    if (request.serializable || readIndex.isCurrent) return this.#readRange(request, caller, 0)
-    const pending = new PendingRead((waitedMs) => this.#readRange(request, caller, waitedMs))
+    if (request.serializable || readIndex.isCurrent)
+      return this.#readRange(request, caller, meter, 0)
+    const pending = new PendingRead((ms) => this.#readRange(request, caller, meter, ms))
     readIndex.join(pending)
     return pending
   }
@@ -102,11 +117,13 @@ export class KvReads {
   #readRange(
     request: RangeRequest,
     caller: Caller,
+    meter: ReadMeter,
     waitedMs: number,
   ): EncodableRange | Promise<EncodableRange> {
+    meter.onIndex(waitedMs)
     const mayRun = this.#parts.reads.isOpen && this.#queueOf(request).hasTime
-    if (mayRun) return this.#firstSlice(request, caller, waitedMs)
-    return this.#awaitTurn(request, caller, waitedMs)
+    if (mayRun) return this.#firstSlice(request, caller, meter)
+    return this.#awaitTurn(request, caller, meter)
   }
 
   #queueOf({ rangeEnd }: RangeRequest): ReadQueue {
@@ -117,7 +134,7 @@ export class KvReads {
   async #awaitTurn(
     request: RangeRequest,
     caller: Caller,
-    waitedMs: number,
+    meter: ReadMeter,
   ): Promise<EncodableRange> {
     const { reads } = this.#parts
     // A read with a reservation has one of a few places, so it must not wait behind newer ones.
@@ -126,31 +143,29 @@ export class KvReads {
       if (!reads.isOpen) await reads.admission()
       await queue.wait(caller)
     } while (!reads.isOpen)
-    return this.#firstSlice(request, caller, waitedMs)
+    return this.#firstSlice(request, caller, meter)
   }
 
   /** Chooses the revision, so every check belongs here, after the waits. */
   #firstSlice(
     request: RangeRequest,
     caller: Caller,
-    waitedMs: number,
+    meter: ReadMeter,
   ): EncodableRange | Promise<EncodableRange> {
-    const { access, clock, store, headers, operations, onRange } = this.#parts
+    const { access, clock, store, headers } = this.#parts
     checkNotCancelled(caller)
     this.#checkNotCorrupt()
     access.check({ case: 'range', value: request }, caller)
-    const startMs = clock.nowMs()
+    const startMs = meter.onWork()
     const checked = store.checkRevision(request.revision)
     if (!checked.ok) throw etcdError(checked.error)
     const header = headers.at(store.currentRevision)
     const execution = new RangeExecution(store, request, checked.revision, false)
     // Most ranges finish within one slice, and need neither a pin nor another turn.
     const result = execution.step(SLICE_KEYS) ? execution.result() : undefined
-    const workMs = clock.nowMs() - startMs
-    this.#queueOf(request).charge(workMs)
+    this.#queueOf(request).charge(clock.nowMs() - startMs)
     if (result !== undefined) {
-      operations.range++
-      onRange(request, result, waitedMs, workMs, caller)
+      meter.keyCount = result.count
       return { header, ...result }
     }
     reserveFor(execution, caller)
@@ -163,8 +178,7 @@ export class KvReads {
         reserveFor(execution, caller)
       }
       const rest = execution.result()
-      operations.range++
-      onRange(request, rest, waitedMs, clock.nowMs() - startMs, caller)
+      meter.keyCount = rest.count
       return encoder.finish(rest)
     })
   }
@@ -177,7 +191,9 @@ export class KvReads {
   ): Promise<void> {
     try {
       await withRoom(call, STREAMED_MESSAGES * this.#messageBytes, () =>
-        this.#streamRange(request, stream, call),
+        this.#metered({ case: 'range', value: request }, call, (meter) =>
+          this.#streamRange(request, stream, call, meter),
+        ),
       )
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
@@ -189,11 +205,12 @@ export class KvReads {
     request: RangeRequest,
     stream: ResponseStream<RangeStreamResponseInput>,
     call: ClientCall,
+    meter: ReadMeter,
   ): Promise<void> {
     const { access, store, headers, reads } = this.#parts
     const error = checkStreamable(request)
     if (error !== undefined) throw etcdError(error)
-    await this.#awaitReadable(request.serializable)
+    await this.#awaitReadable(request.serializable, meter)
     access.check({ case: 'range', value: request }, call)
     const checked = store.checkRevision(request.revision)
     if (!checked.ok) throw etcdError(checked.error)
@@ -202,12 +219,20 @@ export class KvReads {
     const target = { header, maxBytes, stream, context: call }
     this.#checkAdmitted()
     await reads.run(call, (yieldTurn, waitOutside) =>
-      streamRange(store, request, checked.revision, target, yieldTurn, waitOutside),
+      streamRange(store, request, checked.revision, target, yieldTurn, (wait) =>
+        waitOutside(meter.pauseDuring(wait)),
+      ),
     )
   }
 
-  async readTxn(request: TxnRequest, caller: Caller): Promise<TxnResponseInput> {
-    await this.#awaitReadable(isSerializable(request))
+  readTxn(request: TxnRequest, caller: Caller): Promise<TxnResponseInput> {
+    return this.#metered({ case: 'txn', value: request }, caller, (meter) =>
+      this.#readTxn(request, caller, meter),
+    )
+  }
+
+  async #readTxn(request: TxnRequest, caller: Caller, meter: ReadMeter): Promise<TxnResponseInput> {
+    await this.#awaitReadable(isSerializable(request), meter)
     checkNotCancelled(caller)
     const { access, headers, store } = this.#parts
     access.check({ case: 'txn', value: request }, caller)
@@ -217,6 +242,7 @@ export class KvReads {
     return this.readPinned(store.compactedRevision, caller, async (yieldTurn) => {
       const prepared = await prepareReadTxn(store, request, (one) => runToEnd(one, yieldTurn))
       if (!prepared.ok) throw etcdError(prepared.error)
+      meter.rangeCount = request.compare.length + prepared.txn.executions.length
       let bytes = 0
       let isOver: IsOver = () => true
       for (const execution of prepared.txn.executions) {
@@ -256,13 +282,15 @@ export class KvReads {
     if (!this.#parts.reads.isOpen) throw etcdError('leader-changed')
   }
 
-  async #awaitReadable(serializable: boolean): Promise<void> {
+  async #awaitReadable(serializable: boolean, meter: ReadMeter): Promise<void> {
     if (!serializable) {
       const outcome = await this.#parts.readIndex.wait()
       if (outcome !== 'ready') throw etcdError(outcome)
     }
+    meter.onIndex()
     if (!this.#parts.reads.isOpen) await this.#parts.reads.admission()
     this.#checkNotCorrupt()
+    meter.onWork()
   }
 
   /**

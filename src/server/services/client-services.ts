@@ -33,7 +33,6 @@ import { ClientListService } from './client-list.ts'
 import { ClusterService } from './cluster-service.ts'
 import { healthMethods } from './health-service.ts'
 import { HistoryService } from './history/history-service.ts'
-import type { OnRange } from '../reads/kv-reads.ts'
 import { KvService } from './kv/kv-service.ts'
 import { LeaseService } from './lease/lease-service.ts'
 import { MaintenanceService } from './maintenance-service.ts'
@@ -249,18 +248,9 @@ function newKv(
   const { applier, proposer, readIndex, reads, headers, compactor } = parts
   const { quotas, spaceGuard, keyMemory, operations, metrics, slowRequests } = parts
   const { store, alarms } = applier
-  const onRange: OnRange = (request, { count }, waitedMs, workMs, caller) => {
-    metrics.range.observe(workMs / 1000)
-    const tookMs = waitedMs + workMs
-    metrics.observeRequest('range', true, tookMs / 1000)
-    const isSlow = slowRequests.isSlow(tookMs, workMs)
-    if (!isSlow && caller.onStages === undefined) return
-    const stages = { 'read-index-ms': waitedMs, 'read-ms': workMs }
-    caller.onStages?.(stages, clock.nowMs())
-    if (isSlow) slowRequests.onRange(request, count, tookMs, stages, caller)
-  }
+  const instruments = { clock, operations, metrics, slowRequests }
   const quotaGuard = new QuotaGuard({ applier, quotas, access, reads, readIndex })
-  const forReads = { store, alarms, readIndex, headers, operations, reads, access, clock, onRange }
+  const forReads = { store, alarms, readIndex, headers, reads, access, clock, instruments }
   return new KvService(
     { ...forReads, proposer, compactor, spaceGuard, schemaGuard, quotaGuard, keyMemory },
     { maxTxnOps, maxRequestBytes, manyKeys, limits: memory },

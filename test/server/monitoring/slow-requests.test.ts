@@ -59,6 +59,8 @@ test('a slow request is logged with its key and a breakdown of its time', async 
   const limits = { warningApplyMs: -1, warningRequestMs: -1 }
   const subject = await TestServer.start({ clock, logger, ...limits })
   onTestFinished(() => subject.server.stop())
+  // The member's own proposal would take the one line of a second.
+  await expect.poll(() => subject.server.view.applier.membership.clusterVersion).not.toBe('')
   const logged = async (method: string, request: object): Promise<LogFields | undefined> => {
     clock.advance(1000)
     await subject.call(method, request)

@@ -9,7 +9,7 @@ export const SLOW_READ_MUTANTS: readonly Mutant[] = [
     file: 'server/reads/kv-reads.ts',
     was: 'return encoder.finish(rest)',
     is: 'return { ...encoder.finish(rest), header: headers.at(store.currentRevision) }',
-    uses: ['const { access, clock, store, headers, operations, onRange } = this.#parts'],
+    uses: ['const { access, clock, store, headers } = this.#parts'],
     profile: 'slow-reads',
   },
   {
