@@ -126,6 +126,10 @@ function withToken(server: RunningServer, token: string, ...headers: string[]): 
   return withHeaders(server, '/v3/kv/range', `Authorization: ${token}`, ...headers)
 }
 
+function withIdentityToken(claims: object): Attempt {
+  return async () => withToken(servers.users, await servers.issuer.sign(claims))
+}
+
 /** Times are seconds from now. */
 function jwt(
   claims: { readonly exp?: number; readonly nbf?: number } & Message,
@@ -546,6 +550,15 @@ const GUARDS: readonly Guard[] = [
     ],
   },
   {
+    name: "a company's issuer",
+    flags: ['oidc-issuers'],
+    admits: [['its token for this cluster', withIdentityToken({})]],
+    refuses: [
+      ['its token for another audience', withIdentityToken({ aud: 'wiki' }), INVALID_TOKEN],
+      ['its expired token', withIdentityToken({ exp: 1 }), INVALID_TOKEN],
+    ],
+  },
+  {
     name: 'the TTL of simple tokens',
     flags: ['auth-token-ttl'],
     admits: [['a new token', withNewToken]],
@@ -569,7 +582,10 @@ describe.skipIf(isMissing(...needs))(suiteName('guards', ...needs), () => {
     servers = await startServers(bed)
     await Promise.all([fillRegistries(), addUsers()])
   })
-  afterAll(() => bed.cleanUp())
+  afterAll(async () => {
+    servers.issuer.stop()
+    await bed.cleanUp()
+  })
 
   describe.each(GUARDS.map((guard) => [guard.name, guard] as const))(
     '%s',
@@ -648,6 +664,8 @@ async function addUsers(): Promise<void> {
     await addUser(users, name)
   }
   for (const server of [users, listed]) await addUser(server, 'root')
+  await post(users, 'auth/user/add', { name: 'sso/ann', options: { no_password: true } })
+  await post(users, 'auth/user/grant', { user: 'sso/ann', role: 'root' })
   authRevision = Number((await post(users, 'auth/status'))['authRevision'])
   for (const server of [users, listed]) await post(server, 'auth/enable')
   unusedToken = { token: await logIn(listed), sinceMs: performance.now() }

@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { ScriptedIssuer } from '../../support/issuers/scripted-issuer.ts'
 import { freePort } from '../../support/processes/free-port.ts'
 import type { RunningServer, TestBed } from '../../support/processes/test-bed.ts'
 import { Authority } from './authority.ts'
@@ -24,6 +25,7 @@ export async function startServers(bed: TestBed) {
   const secret = randomBytes(32)
   const [secretFile, auditLog] = [join(folder, 'secret'), join(folder, 'audit.log')]
   writeFileSync(secretFile, secret)
+  const issuer = await ScriptedIssuer.start()
   const tls = ['', 'peer-'].flatMap((side) => [
     `--${side}cert-file=${member.cert}`,
     `--${side}key-file=${member.key}`,
@@ -56,10 +58,11 @@ export async function startServers(bed: TestBed) {
       args: [
         `--auth-token=jwt,sign-method=HS256,priv-key=${secretFile}`,
         ...['--bcrypt-cost=4', `--audit-log=${auditLog}`],
+        `--oidc-issuers=${issuer.url},audience=quorate,prefix=sso/`,
       ],
     }),
   ])
-  return { byName, byHost, selfSigned, open, listed, users, certificates, secret, auditLog }
+  return { byName, byHost, selfSigned, open, listed, users, certificates, secret, auditLog, issuer }
 }
 
 // eslint-disable-next-line typescript/explicit-function-return-type
