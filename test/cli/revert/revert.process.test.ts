@@ -341,6 +341,9 @@ test('the recipe in docs/undo.md brings back a folder that was deleted at 9:41',
   const recording = await Recording.start(new Source([scene.endpoints]), backups)
   setClock('09:30:00')
   await recording.stored(await scene.put('/config/size', '5'))
+  setClock('09:41:10')
+  // The backup must have seen that nothing else happened before 9:41.
+  await expect.poll(() => recording.metric('lag_seconds')).toBeLessThan(10)
   setClock('09:41:20')
   await mustSucceed(scene.run('del /config/ --prefix'))
   await recording.stored(4)
@@ -359,7 +362,7 @@ test('the recipe in docs/undo.md brings back a folder that was deleted at 9:41',
   await recording.stored(revision + 1)
   await mustSucceed(scene.run(`compaction ${revision}`))
   expect((await scene.run(revert)).output).toContain('compacted')
-  expect((await scene.run(fromBackup.replace('backups', backups))).code).toBe(0)
+  await mustSucceed(scene.run(fromBackup.replace('backups', backups)))
   expect(await values()).toBe('warn\n5\n')
 })
 
