@@ -180,7 +180,7 @@ async function bundleClient() {
  * functions. All of them would only add to a user's bundle.
  */
 function smallerCodecs(code, id) {
-  if (!slashed(id).endsWith('/codec/generated/etcdserverpb.ts')) return null
+  if (!/\/codec\/generated\/(etcdserver|history)pb\.ts$/.test(slashed(id))) return null
   const names = code.match(/(?<=^(?:export )?function )\w+/gm)
   const shorten = (name) => (names.includes(name) ? `pb${names.indexOf(name)}` : name)
   const exported = code.match(/(?<=^export function )\w+/gm)
