@@ -16,7 +16,10 @@ const PACKAGES = join(SITE, 'node_modules')
 
 ensureSitePackages()
 const [command = 'build', ...flags] = process.argv.slice(2)
-runTool(join(PACKAGES, 'vitepress', 'bin', 'vitepress.js'), [command, SITE, ...flags])
+// VitePress's own preview listens on all addresses, and ignores --host. Vite's stays on loopback.
+const [tool, ...own] =
+  command === 'preview' ? ['vite', `--base=${process.env.QUORATE_SITE_BASE ?? '/'}`] : ['vitepress']
+runTool(join(PACKAGES, tool, 'bin', `${tool}.js`), [command, SITE, ...own, ...flags])
 
 function ensureSitePackages() {
   const stamp = join(PACKAGES, '.inputs')

@@ -24,6 +24,8 @@ function wordsOfQuestion(question) {
     .replace(/\bback up\b/gi, 'backup')
     .replace(/\b(https|ssl)\b/gi, 'tls')
     .replace(/\b(nodes?|servers?)\b/gi, '$& member')
+    .replace(/\bset up\b/gi, '')
+    .replace(/\b(change the )?ports?\b/gi, 'port listen urls')
     .replace(/\bforgot\b/gi, 'forgotten')
     .replace(/\bmonitor(ing)?\b/gi, '$& metrics')
     .split(/[\s\p{P}]+/u)
@@ -37,10 +39,14 @@ function processTerm(term) {
   return filler.test(word) ? null : word.replace(/(?<=.{3}[^s])s$/, '')
 }
 
-/** Ranks introductions first, and pages for contributors last. */
-function boostDocument(page) {
+/** Ranks the guide that is named after a term first, and pages for contributors last. */
+function boostDocument(page, term, { titles }) {
   if (/\/(internals|development|test)\/|\/(ARCHITECTURE|CHANGELOG|CONTRIBUTING)\./.test(page)) {
     return 0.3
   }
-  return /\/(concepts|tutorial)\./.test(page) ? 1.5 : 1
+  const name = /([\w-]+)\.html/.exec(page)?.[1] ?? ''
+  const isTopic = name.split('-').some((word) => word.replace(/(?<=.{3}[^s])s$/, '') === term)
+  if (isTopic) return titles.length === 0 ? 8 : 2
+  if (name === 'command-reference') return 0.6
+  return ['concepts', 'tutorial'].includes(name) ? 1.5 : 1
 }

@@ -10,6 +10,7 @@ import { slug } from 'github-slugger'
 import { brokenLinks } from '../broken-links.mjs'
 import { diagrams } from '../diagrams.mjs'
 import { navigationOf, pathOnSite } from '../navigation.mjs'
+import { unlistedPages } from '../pages.mjs'
 import { copyLinkedFiles, repositoryLinks } from '../repository-links.mjs'
 import { SEARCH } from '../search.mjs'
 import { COPY_COMMANDS_ONLY } from '../transcripts.mjs'
@@ -17,6 +18,7 @@ import { COPY_COMMANDS_ONLY } from '../transcripts.mjs'
 const SITE = fileURLToPath(new URL('..', import.meta.url))
 const PACKAGES = join(SITE, 'node_modules')
 const ROOT = join(SITE, '..')
+const INDEX = readFileSync(join(ROOT, 'docs', 'README.md'), 'utf8')
 /** Makes browsers refuse any request to another host. VitePress needs inline code and `eval`. */
 const POLICY = "default-src 'self' data: 'unsafe-inline' 'unsafe-eval'"
 
@@ -25,7 +27,7 @@ export default {
   description: 'The manual of Quorate, an etcd v3-compatible key-value server',
   base: `${process.env.QUORATE_SITE_BASE ?? ''}/`.replace(/\/+$/, '/'),
   srcDir: ROOT,
-  srcExclude: ['**/testdata/**', 'dist-bench/**', 'release/**'],
+  srcExclude: unlistedPages(ROOT, INDEX),
   outDir: join(SITE, 'dist'),
   rewrites: pathOnSite,
   // VitePress's own check ignores anchors and the navigation, so `buildEnd` replaces it.
@@ -35,7 +37,7 @@ export default {
     ['link', { rel: 'icon', href: 'data:,' }],
   ],
   themeConfig: {
-    ...navigationOf(readFileSync(join(ROOT, 'docs', 'README.md'), 'utf8')),
+    ...navigationOf(INDEX),
     outline: [2, 3],
     search: SEARCH,
   },

@@ -7,6 +7,8 @@ import { expect, test } from 'vitest'
 import { brokenLinks } from '../../site/broken-links.mjs'
 // @ts-expect-error a script, without types
 import { navigationOf } from '../../site/navigation.mjs'
+// @ts-expect-error a script, without types
+import { unlistedPages } from '../../site/pages.mjs'
 import { temporaryDirectory } from '../support/storage/storage.ts'
 import { pageNames, readPage } from './pages.ts'
 
@@ -32,6 +34,15 @@ test('the navigation follows the headings and lists of the index', () => {
       { text: 'Two', items: [{ text: 'Sub', items: [{ text: 'B', link: '/b/index.md' }] }] },
     ],
   })
+})
+
+test('only the pages that the index lists are published', async () => {
+  const root = await temporaryDirectory()
+  mkdirSync(join(root, 'docs'))
+  for (const page of ['README.md', 'docs/README.md', 'docs/a.md', 'docs/b.md', 'notes (1).md'])
+    writeFileSync(join(root, page), '')
+  const unlisted = unlistedPages(root, '## One\n- [A](a.md)').toSorted()
+  expect(unlisted).toEqual(['docs/b.md', 'notes??1?.md'])
 })
 
 async function brokenLinksOf(html: string): Promise<string[]> {
