@@ -1,7 +1,6 @@
 /** Every kind of read is counted and timed, whatever its outcome. */
 
 import { expect, test } from 'vitest'
-import type { ResponseStream } from '../../../src/rpc/engine.ts'
 import { put } from '../support/client.ts'
 import { k, rangeOp, rangeRequest, txnRequest } from '../support/requests.ts'
 import { fakeTimers, TestCluster, type TestMember } from '../support/test-cluster.ts'
@@ -13,7 +12,7 @@ const GET = { key: k('a') }
 function streamed({ test: server }: TestMember): Promise<void> {
   return new Promise((end, fail) => {
     const stream = { send: () => true, end, fail, onDrain: () => undefined }
-    server.serverStream('KV.RangeStream', rangeRequest(GET), stream as ResponseStream<unknown>)
+    server.serverStream('KV.RangeStream', rangeRequest(GET), stream)
   })
 }
 
