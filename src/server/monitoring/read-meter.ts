@@ -6,7 +6,7 @@ import { NO_ROOM } from '../../rpc/pools/response-pool.ts'
 import type { Caller } from '../caller.ts'
 import type { Metrics } from './metrics.ts'
 import type { OperationCounts } from './metric-sources.ts'
-import type { ReadRequest, SlowRequests } from './slow-requests.ts'
+import type { KeyRead, SlowRequests } from './slow-requests.ts'
 
 export interface ReadInstruments {
   readonly clock: Clock
@@ -22,14 +22,14 @@ export class ReadMeter implements PendingListener<unknown> {
   /** The number of ranges that it reads. As in etcd, a compare is one. */
   rangeCount = 1
   readonly #instruments: ReadInstruments
-  readonly #request: ReadRequest
+  readonly #request: KeyRead
   readonly #caller: Caller
   #startMs: number
   /** Undefined until the read index has arrived. */
   #indexMs: number | undefined
   #workStartMs: number | undefined
 
-  constructor(instruments: ReadInstruments, request: ReadRequest, caller: Caller) {
+  constructor(instruments: ReadInstruments, request: KeyRead, caller: Caller) {
     this.#instruments = instruments
     this.#request = request
     this.#caller = caller

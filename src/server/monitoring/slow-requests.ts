@@ -30,7 +30,7 @@ export interface SlowRequest {
   readonly stages: Stages
 }
 
-export type ReadRequest =
+export type KeyRead =
   | { readonly case: 'range'; readonly value: RangeRequest }
   | { readonly case: 'txn'; readonly value: TxnRequest }
 
@@ -108,7 +108,7 @@ export class SlowRequests {
   }
 
   onRead(
-    request: ReadRequest,
+    request: KeyRead,
     { keyCount, error }: ReadOutcome,
     tookMs: number,
     stages: Stages,

@@ -24,7 +24,7 @@ import {
 import type { Alarms } from '../apply/alarms.ts'
 import { etcdError } from '../errors.ts'
 import { ReadMeter, type ReadInstruments } from '../monitoring/read-meter.ts'
-import type { ReadRequest } from '../monitoring/slow-requests.ts'
+import type { KeyRead } from '../monitoring/slow-requests.ts'
 import { PendingRead } from './pending-read.ts'
 import { RangeExecution, type IsOver } from '../apply/range.ts'
 import { RangeEncoder, type EncodableRange } from './range-encoding.ts'
@@ -62,7 +62,7 @@ export interface KvReadParts {
   readonly headers: ResponseHeaders
   readonly reads: SlicedReads
   /** Throws a StatusError if the caller may not read the keys. */
-  readonly access: { check(request: ReadRequest, caller: Caller): void }
+  readonly access: { check(request: KeyRead, caller: Caller): void }
   readonly clock: Clock
   readonly instruments: ReadInstruments
 }
@@ -85,11 +85,7 @@ export class KvReads {
   }
 
   /** Every read passes through here. */
-  #metered<Answer>(
-    request: ReadRequest,
-    caller: Caller,
-    read: (meter: ReadMeter) => Answer,
-  ): Answer {
+  #metered<Answer>(request: KeyRead, caller: Caller, read: (meter: ReadMeter) => Answer): Answer {
     const meter = new ReadMeter(this.#parts.instruments, request, caller)
     let answer: Answer
     try {
