@@ -58,7 +58,7 @@ export interface KeyDetails {
 /** Finds the readable keys below a prefix whose name or value contains a text. */
 export interface SearchRequest {
   readonly prefix?: string
-  /** Case-insensitive if it is all ASCII. */
+  /** Case-insensitive. */
   readonly text: string
   readonly inValues?: boolean
   readonly after?: string
@@ -67,6 +67,8 @@ export interface SearchRequest {
 
 /** The matches found within one request's time budget. */
 export interface SearchResponse {
+  /** The store's revision when the search began. */
+  readonly revision: number
   readonly keys: readonly string[]
   /** One for each key. The excerpt of a long value contains the match. */
   readonly details: readonly KeyDetails[]
@@ -86,7 +88,14 @@ export interface HistoryRequest {
   readonly limit?: number
 }
 
+/** For each of the request's `revisions`, Unix time in milliseconds, or null if it is unknown. */
+export interface TimesResponse {
+  readonly times: readonly (number | null)[]
+}
+
 export interface HistoryResponse {
+  /** The list has the changes up to this revision. */
+  readonly revision: number
   /** Newest first. */
   readonly changes: readonly ListedChange[]
   /** The list was truncated by the limit or by the maximum response size. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { KeyEvent, WatchUpdate } from '../../src/console/page/key-value.ts'
-import { WatchPosition } from '../../src/console/page/live/watch-position.ts'
+import { REPLAY_MAX, WatchPosition } from '../../src/console/page/watch-position.ts'
 
 const FIRST = 10
 
@@ -47,5 +47,28 @@ test('watches that break anywhere deliver each event once, in order', () => {
 test('a server whose revision has gone back is noticed, and an idle one is not', () => {
   const position = new WatchPosition()
   position.take(start(FIRST))
-  expect([FIRST - 1, FIRST].map((one) => position.isAhead(start(one)))).toEqual([true, false])
+  expect(position.skipIfLost(start(FIRST))).toBeUndefined()
+  expect(position.skipIfLost(start(FIRST - 1))).toBe('compacted')
+  expect(position.resume()).toBe(FIRST)
+})
+
+test('a progress report moves the position, and the start of a resumed watch does not', () => {
+  const position = new WatchPosition()
+  position.take(start(FIRST))
+  position.take(start(50))
+  expect(position.resume()).toBe(FIRST + 1)
+  position.take({ ...start(50), isStart: false })
+  expect(position.resume()).toBe(51)
+})
+
+test('a watch skips ahead only if it is still far behind after many events', () => {
+  const position = new WatchPosition()
+  const update = (count: number, revision: number): WatchUpdate => {
+    const events = Array.from({ length: count }, () => ({ now: { modRevision: FIRST } }) as KeyEvent)
+    return { revision, events, isStart: false, isPart: true }
+  }
+  expect(position.skipIfLost(update(2 * REPLAY_MAX, FIRST))).toBeUndefined()
+  expect(position.skipIfLost(update(REPLAY_MAX, 90_000))).toBeUndefined()
+  expect(position.skipIfLost(update(1, 90_000))).toBe('skipped')
+  expect(position.resume()).toBe(89_000)
 })

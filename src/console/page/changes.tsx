@@ -1,18 +1,20 @@
-/** Lists the changes of a key or a prefix, each with a diff and a way to undo it. */
+/** Lists and follows the changes of a key, each with a diff and a way to undo it. */
 
-import { useSignal } from '@preact/signals'
+import { computed, useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
+import { useEffect } from 'preact/hooks'
 import type { ListedChange, HistoryResponse, HistoryRequest } from '../api-types.ts'
-import { fromBase64, NO_BYTES, shown, toBase64, type Bytes } from './bytes.ts'
+import { fromBase64, NO_BYTES, toBase64, type Bytes } from './bytes.ts'
+import { member } from './cluster-state.ts'
 import { MaskedDifference } from './difference.tsx'
-import { useLoaded } from './loaded.ts'
+import { followKeys } from './follow.ts'
 import { Problem } from './ui/problem.tsx'
 import { ask } from './server.ts'
 import { t } from './history/texts.ts'
 import { Loading } from './ui/loading.tsx'
 import { Clock } from './ui/time.tsx'
 import { WriteMessage } from './ui/write-message.tsx'
-import { BackButton, revertCount, UndoButton } from './undo/undo-button.tsx'
+import { BackButton, UndoButton } from './undo/undo-button.tsx'
 
 const FIRST = 50
 /** The most changes that the server returns. */
@@ -20,25 +22,25 @@ const MOST = 1000
 /** The number of diffs that start expanded. */
 const OPEN = 10
 
-interface ChangesProps {
-  readonly name: Bytes
-  readonly isFolder: boolean
-  /** The number of changes to load initially. */
-  readonly first?: number
-}
+/** A compaction shortens the history without a change that a watch would report. */
+const oldestRevision = computed(() => member.value?.oldest?.revision)
 
-export function Changes({ name, isFolder, first = FIRST }: ChangesProps): JSX.Element {
+export function Changes({ name }: { readonly name: Bytes }): JSX.Element {
   const response = useSignal<HistoryResponse | undefined>(undefined)
-  const limit = useSignal(first)
+  const limit = useSignal(FIRST)
   const error = useSignal<unknown>(undefined)
-  const load = async (): Promise<void> => {
-    const request: HistoryRequest = { key: toBase64(name), isFolder, limit: limit.value }
-    response.value = await ask<HistoryResponse>('api/history', request)
+  const read = async (abort: AbortSignal): Promise<number> => {
+    const request: HistoryRequest = { key: toBase64(name), limit: limit.value }
+    response.value = await ask<HistoryResponse>('api/history', request, abort)
+    error.value = undefined
+    return response.value.revision
   }
-  useLoaded(load, error, [limit.value, revertCount.value])
+  useEffect(
+    () => followKeys(name, false, { read, onError: (thrown) => (error.value = thrown) }),
+    [limit.value, oldestRevision.value],
+  )
 
   const { changes = [], more = false, compactedRevision = 0 } = response.value ?? {}
-  const newest = new Set<string>()
   const end =
     compactedRevision > 0
       ? t('compacted', { revision: String(compactedRevision) })
@@ -50,20 +52,15 @@ export function Changes({ name, isFolder, first = FIRST }: ChangesProps): JSX.El
       <Problem error={error.value} />
       {response.value === undefined && error.value === undefined && <Loading />}
       <ol class="changes">
-        {changes.map((change, i) => {
-          const isCurrent = !newest.has(change.key)
-          newest.add(change.key)
-          return (
-            <ChangeView
-              key={`${change.revision} ${change.key}`}
-              change={change}
-              isNamed={isFolder}
-              isOpen={i < OPEN}
-              isCurrent={isCurrent}
-              compactedRevision={compactedRevision}
-            />
-          )
-        })}
+        {changes.map((change, i) => (
+          <ChangeView
+            key={`${change.revision} ${change.version}`}
+            change={change}
+            isOpen={i < OPEN}
+            isCurrent={i === 0}
+            compactedRevision={compactedRevision}
+          />
+        ))}
       </ol>
       {response.value !== undefined && changes.length === 0 && (
         <p class="empty">{t('noHistory')}</p>
@@ -81,7 +78,6 @@ export function Changes({ name, isFolder, first = FIRST }: ChangesProps): JSX.El
 
 interface ChangeViewProps {
   readonly change: ListedChange
-  readonly isNamed: boolean
   readonly isOpen: boolean
   /** This is the key's latest change. */
   readonly isCurrent: boolean
@@ -89,7 +85,7 @@ interface ChangeViewProps {
 }
 
 function ChangeView(props: ChangeViewProps): JSX.Element {
-  const { change, isNamed, isOpen, isCurrent, compactedRevision } = props
+  const { change, isOpen, isCurrent, compactedRevision } = props
   const { revision, version, value, previous, lease, time, user } = change
   const isDeletion = version === 0
   const kind = isDeletion ? 'deletedAt' : version === 1 ? 'createdAt' : 'changedAt'
@@ -100,7 +96,6 @@ function ChangeView(props: ChangeViewProps): JSX.Element {
       <details open={isOpen}>
         <summary>
           <span class={`kind ${kind}`}>{t(kind)}</span>
-          {isNamed && <code>{shown(name)}</code>}
           <span class="quiet">{t('revision', { revision: String(revision) })}</span>
           {time !== null && (
             <span class="quiet">

@@ -1,54 +1,129 @@
 /**
- * Watches keys while the tab is visible. Without TLS a browser allows six connections per server
- * across all tabs, so a hidden tab gives up its connection.
+ * The follower behind every view that watches keys. It has one stream at most, and none in a hidden
+ * tab: without TLS, a browser allows six connections per server across all tabs.
  */
 
+import { computed } from '@preact/signals'
+import type { TimesResponse } from '../api-types.ts'
 import type { Bytes } from './bytes.ts'
-import { watchKeys, type WatchUpdate } from './key-value.ts'
+import { silentSince } from './cluster-state.ts'
+import { CompactedError, watchKeys, type KeyEvent } from './key-value.ts'
+import { ask } from './server.ts'
+import type { Gap, WatchPosition } from './watch-position.ts'
 
-const RETRY_MS = 1000
+/** Two watches of one follower start at least this far apart. */
+const PACE_MS = 1000
 
-export interface Follower {
-  /** Reads the current state and returns the revision to watch from. */
-  readonly begin: (abort: AbortSignal) => Promise<number>
-  readonly onUpdate: (update: WatchUpdate) => void
+const isSilent = computed(() => silentSince.value !== undefined)
+
+/** A view that shows the current state. It needs no past changes, so it has no gaps. */
+export interface StateView {
+  /** Runs before each watch: reads the state, and returns its revision. */
+  readonly read: (abort: AbortSignal) => Promise<number>
+  /**
+   * Applies changes to the state. Without it, the first change ends the watch and `read` runs
+   * again, so busy keys cost one read per second.
+   */
+  readonly onChanges?: (events: readonly KeyEvent[]) => void
   readonly onError: (error: unknown) => void
 }
 
-/** Returns a function that stops watching. */
-export function followKeys(key: Bytes, isPrefix: boolean, follower: Follower): () => void {
-  let abort: AbortController | undefined
-  let retry: number | undefined
+/** A view that lists changes. It gets each change once and in order, or a gap in its place. */
+export interface ChangeView {
+  /** The view keeps its position, so that a later follower can resume there. */
+  readonly position: WatchPosition
+  /** Also runs without events when a watch starts. `isLate` changes precede that start. */
+  readonly onChanges: (events: readonly (KeyEvent & { readonly isLate: boolean })[]) => void
+  readonly onGap: (gap: Gap) => void
+  readonly onError: (error: unknown) => void
+}
 
-  const run = async (signal: AbortSignal): Promise<void> => {
-    const revision = await follower.begin(signal)
-    for await (const update of watchKeys(key, isPrefix, revision, signal)) follower.onUpdate(update)
-  }
-  const start = (): void => {
-    const controller = new AbortController()
-    abort = controller
-    const again = (): void => {
-      if (!controller.signal.aborted) retry = setTimeout(start, RETRY_MS)
-    }
-    run(controller.signal).then(again, (error: unknown) => {
-      if (!controller.signal.aborted) follower.onError(error)
-      again()
-    })
-  }
+/** Keeps a view current, and returns a function that stops. */
+export function followKeys(
+  key: Bytes,
+  isPrefix: boolean,
+  view: StateView | ChangeView,
+): () => void {
+  let abort = new AbortController()
+  let timer: number | undefined
+
   const stop = (): void => {
-    clearTimeout(retry)
-    abort?.abort()
-    abort = undefined
+    clearTimeout(timer)
+    abort.abort()
   }
-  const onVisibility = (): void => {
-    if (document.hidden) stop()
-    else if (abort === undefined) start()
+  const restart = (): void => {
+    stop()
+    if (document.hidden) return
+    abort = new AbortController()
+    void run(abort.signal)
+  }
+  const run = async (signal: AbortSignal): Promise<void> => {
+    const dueMs = performance.now() + PACE_MS
+    try {
+      await ('read' in view
+        ? watchState(key, isPrefix, view, signal)
+        : watchChanges(key, isPrefix, view, signal))
+    } catch (error) {
+      if (!signal.aborted) view.onError(error)
+    }
+    if (!signal.aborted) timer = setTimeout(restart, dueMs - performance.now())
   }
 
-  document.addEventListener('visibilitychange', onVisibility)
-  onVisibility()
+  restart()
+  document.addEventListener('visibilitychange', restart)
+  // A connection can die without an error, so the stream is replaced after the member's silence.
+  let wasSilent = false
+  const unsubscribe = isSilent.subscribe((isNow) => {
+    if (wasSilent) restart()
+    wasSilent = isNow
+  })
   return () => {
-    document.removeEventListener('visibilitychange', onVisibility)
+    document.removeEventListener('visibilitychange', restart)
+    unsubscribe()
     stop()
+  }
+}
+
+/** Returns when each revision was written, in Unix milliseconds, or null if that is unknown. */
+export async function timesOf(revisions: readonly number[]): Promise<TimesResponse['times']> {
+  return (await ask<TimesResponse>('api/times', { revisions }, undefined, 5 * PACE_MS)).times
+}
+
+async function watchState(
+  key: Bytes,
+  isPrefix: boolean,
+  { read, onChanges }: StateView,
+  abort: AbortSignal,
+): Promise<void> {
+  const revision = await read(abort)
+  try {
+    for await (const { events } of watchKeys(key, isPrefix, revision + 1, abort)) {
+      if (events.length === 0) continue
+      if (onChanges === undefined) return
+      onChanges(events)
+    }
+  } catch (error) {
+    if (!(error instanceof CompactedError)) throw error
+  }
+}
+
+async function watchChanges(
+  key: Bytes,
+  isPrefix: boolean,
+  { position, onChanges, onGap }: ChangeView,
+  abort: AbortSignal,
+): Promise<void> {
+  try {
+    for await (const update of watchKeys(key, isPrefix, position.resume(), abort)) {
+      abort.throwIfAborted()
+      const gap = position.skipIfLost(update)
+      if (gap !== undefined) return onGap(gap)
+      const events = position.take(update)
+      onChanges(events.map((event) => ({ ...event, isLate: position.isPast(event) })))
+    }
+  } catch (error) {
+    if (!(error instanceof CompactedError)) throw error
+    position.skipTo(error.revision)
+    onGap('compacted')
   }
 }

@@ -57,7 +57,7 @@ export class CompactedError extends Error {
   readonly revision: number
 
   constructor(revision: number) {
-    super(t('watchCompacted'))
+    super(t('compactedError'))
     this.revision = revision
   }
 }
@@ -197,7 +197,8 @@ export async function* watchKeys(
   const range = isPrefix
     ? { key: key === '' ? 'AA==' : toBase64(key), range_end: toBase64(endOfPrefix(key)) }
     : { key: toBase64(key) }
-  const request = { create_request: { ...range, start_revision: startRevision, fragment: true } }
+  const options = { start_revision: startRevision, fragment: true, progress_notify: true }
+  const request = { create_request: { ...range, ...options } }
   for await (const message of stream<WatchMessage>('v3/watch', request, abort)) {
     if (message.compact_revision !== undefined)
       throw new CompactedError(Number(message.compact_revision))

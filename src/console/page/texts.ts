@@ -48,10 +48,11 @@ export const COMMON = {
   passwordError: ['Incorrect user name or password.', '用户名或密码错误。'],
   tokenError: ['Your session has expired.', '登录已失效。'],
   compactedError: ['This revision has been compacted.', '此修订版本已被压缩清除。'],
-  watchCompacted: [
-    'Some changes were compacted before they could be shown.',
-    '部分变更在显示之前已被压缩清除。',
+  mayBeOld: [
+    'Keys have changed since this was loaded, so it may be out of date.',
+    '加载之后有键发生了变更，此处内容可能已过时。',
   ],
+  refresh: ['Refresh', '刷新'],
   spaceError: ['The database is full.', '数据库已满。'],
   quotaOf: ['Quota of {folder}', '{folder} 的配额'],
   folderQuotaError: ['A folder has reached its quota.', '有文件夹已达到配额上限。'],

@@ -22,7 +22,7 @@ import { DiagnosisView } from './diagnosis-view.ts'
 import type { Listening } from './server-facts.ts'
 import { summarizeChanges } from './changes/change-summary.ts'
 import { folderPage } from './folder-page.ts'
-import { keyHistory } from './key-history.ts'
+import { keyHistory, viewTimes } from './key-history.ts'
 import { searchKeys } from './key-search.ts'
 import { viewLocks } from './lock-view.ts'
 import { SECONDS_MAX, viewMember } from './member-view.ts'
@@ -80,6 +80,7 @@ export class ConsoleService {
       this.#read('/quorate.Keys/history', ofKeyOrFolder, (request, yieldTurn, call) =>
         keyHistory(store, stamps, request, yieldTurn, new ResponseRoom(call)),
       ),
+      own('/quorate.Keys/times', (request) => viewTimes(stamps, request)),
       this.#read('/quorate.Keys/services', belowPrefix, (request, yieldTurn, call) => {
         const prefix = request.key('prefix')
         const mayRead = (start: string): boolean => {

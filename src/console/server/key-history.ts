@@ -1,12 +1,12 @@
 /** Lists the latest changes of a key or a prefix, with the values before and after. */
 
-import type { ListedChange, HistoryResponse } from '../api-types.ts'
+import type { ListedChange, HistoryResponse, TimesResponse } from '../api-types.ts'
 import { prefixRange, type KeyRange } from '../../base/key-range.ts'
 import { leaseOf, valueOf, type EncodedKeyValue } from '../../mvcc/kv.ts'
 import type { PastChange, Store } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/reads/sliced-reads.ts'
 import type { ResponseRoom } from './response-room.ts'
-import type { ConsoleRequest } from './console-request.ts'
+import { invalidArgument, type ConsoleRequest } from './console-request.ts'
 
 const CHANGES = 50
 const CHANGES_MAX = 1000
@@ -14,6 +14,8 @@ const CHANGES_MAX = 1000
 const RESPONSE_BYTES = 4 * 1024 * 1024
 const SLICE_BYTES = 256 * 1024
 const SLICE_CHANGES = 100
+/** Live keeps up to 2,000 changes. */
+const TIMES_MAX = 2000
 
 /** Maps a revision to its time, if known, and to its user and its message, or ''. */
 export interface RevisionTimes {
@@ -39,6 +41,15 @@ export async function keyHistory(
   }
 }
 
+/** Returns the time of each revision in the request. */
+export function viewTimes(times: RevisionTimes, request: ConsoleRequest): TimesResponse {
+  const revisions = request.integers('revisions')
+  if (revisions.length > TIMES_MAX) {
+    throw invalidArgument(`revisions must be a list of at most ${TIMES_MAX} integers`)
+  }
+  return { times: revisions.map((revision) => times.timeOf(revision) ?? null) }
+}
+
 async function readHistory(
   store: Store,
   times: RevisionTimes,
@@ -47,6 +58,7 @@ async function readHistory(
   yieldTurn: Yield,
   room: ResponseRoom,
 ): Promise<HistoryResponse> {
+  const revision = store.currentRevision
   const found = store.newestChanges(range, limit + 1)
   const changes: ListedChange[] = []
   let bytes = 0
@@ -62,7 +74,7 @@ async function readHistory(
     await yieldTurn()
   }
   const compactedRevision = Math.max(0, store.compactedRevision)
-  return { changes, more: found.length > changes.length, compactedRevision }
+  return { revision, changes, more: found.length > changes.length, compactedRevision }
 }
 
 function historyRange(request: ConsoleRequest): KeyRange {

@@ -6,9 +6,9 @@
 import type { KeyDetails, SearchResponse } from '../api-types.ts'
 import { keyFromBytes, type Key } from '../../base/key.ts'
 import type { Clock } from '../../base/ports.ts'
-import { TextFinder } from '../../base/text-finder.ts'
 import type { KeyVersion } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/reads/sliced-reads.ts'
+import { CaselessFinder } from './caseless-finder.ts'
 import { base64 } from './prefix.ts'
 import type { ResponseRoom } from './response-room.ts'
 import { invalidArgument, type ConsoleRequest } from './console-request.ts'
@@ -39,6 +39,7 @@ export async function searchKeys(
   if (text.length > TEXT_MAX) throw invalidArgument(`text is longer than ${TEXT_MAX} bytes`)
   const limit = request.limit('limit', FOUND, FOUND_MAX)
   const search = new KeySearch(keys, text, request.flag('inValues'))
+  const { revision } = keys
   const endMs = clock.nowMs() + REQUEST_MS
   let start: Key | undefined = request.key('after')
   while (start !== undefined) {
@@ -49,6 +50,7 @@ export async function searchKeys(
   const { found, details, looked } = search
   const next = start === undefined ? null : base64(start)
   return {
+    revision,
     keys: found.map((key) => room.base64(key)),
     details,
     isPartial: keys.isPartial,
@@ -62,13 +64,12 @@ class KeySearch {
   readonly details: KeyDetails[] = []
   looked = 0
   readonly #keys: ReadableKeys
-  readonly #text: TextFinder
+  readonly #text: CaselessFinder
   readonly #inValues: boolean
 
   constructor(keys: ReadableKeys, text: Key, inValues: boolean) {
     this.#keys = keys
-    // It matches bytes, so it can ignore case only for ASCII.
-    this.#text = new TextFinder(text, { ignoresCase: /^[\0-\x7f]*$/.test(text) })
+    this.#text = new CaselessFinder(text)
     this.#inValues = inValues
   }
 

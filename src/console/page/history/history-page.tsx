@@ -74,7 +74,7 @@ function KeyHistory({ name }: { readonly name: string }): JSX.Element {
   )
   return (
     <Page title={t('historyOf', { name })} controls={controls}>
-      <Changes name={fromShown(name)} isFolder={false} />
+      <Changes name={fromShown(name)} />
     </Page>
   )
 }

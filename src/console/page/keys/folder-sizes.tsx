@@ -9,23 +9,31 @@ import { useCommands } from '../commands.ts'
 import { number, sizeText } from '../language.ts'
 import { mayReadPrefix } from '../own-permissions.ts'
 import { ask } from '../server.ts'
+import { OldNotice } from '../ui/old-notice.tsx'
 import { Problem } from '../ui/problem.tsx'
 import { folderLink, follow, keyLink, nameWithin, sizesLink } from './address.ts'
 import { QuotaBadge, Quotas, useLimits } from './folder-quotas.tsx'
+import { storeRevision } from './listing.ts'
 import { t } from './texts.ts'
 import { Title } from './title.tsx'
 
 /** Leaving the view cancels the member's work. */
 export function Sizes({ folder }: { readonly folder: Bytes }): JSX.Element {
   const result = useSignal<{ sizes?: FolderSizesResponse; error?: unknown } | undefined>(undefined)
+  /** The store's revision when the measurement was asked for. */
+  const revision = useSignal(storeRevision.peek())
+  const measureAgain = (): void => {
+    result.value = undefined
+    revision.value = storeRevision.peek()
+  }
   useEffect(() => {
     const abort = new AbortController()
     ask<FolderSizesResponse>('api/sizes', { prefix: toBase64(folder) }, abort.signal).then(
       (sizes) => (result.value = { sizes }),
-      (error: unknown) => (result.value = { error }),
+      (error: unknown) => abort.signal.aborted || (result.value = { error }),
     )
     return () => abort.abort()
-  }, [folder])
+  }, [folder, revision.value])
   useCommands(() => [
     { title: t('showKeys'), shortcut: 'Escape', run: () => follow(folderLink(folder)) },
   ])
@@ -50,6 +58,7 @@ export function Sizes({ folder }: { readonly folder: Bytes }): JSX.Element {
         {t(result.value ? 'aboutHistoryBytes' : 'measuring')}
       </p>
       <Problem error={result.value?.error} />
+      {result.value && <OldNotice revision={revision.value} onRefresh={measureAgain} />}
       {result.value?.sizes && (
         <Table sizes={result.value.sizes} folder={folder} limitsOf={limitsOf} />
       )}

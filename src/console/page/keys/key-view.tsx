@@ -106,13 +106,13 @@ function useFollowed(name: Bytes, known: Signal<Known>, error: Signal<unknown>):
   useEffect(
     () =>
       followKeys(name, false, {
-        begin: async (abort) => {
+        read: async (abort) => {
           const { revision, found } = await readKey(name, abort)
           known.value = found ?? null
           error.value = undefined
-          return revision + 1
+          return revision
         },
-        onUpdate: ({ events }) => {
+        onChanges: (events) => {
           const last = events.at(-1)
           if (last !== undefined) known.value = last.isDeletion ? null : last.now
         },

@@ -13,7 +13,7 @@ import { DraftList } from './drafts.tsx'
 import { Sizes } from './folder-sizes.tsx'
 import { FolderView } from './folder-view.tsx'
 import { KeyView } from './key-view.tsx'
-import { askFolder, storeKeyCount, useRefreshed } from './listing.ts'
+import { askFolder, storeRevision, useRefreshed } from './listing.ts'
 import { NewKey } from './new-key.tsx'
 import { SearchField } from './search-field.tsx'
 import { SearchResults } from './search-results.tsx'
@@ -55,7 +55,7 @@ function Tree({ tree }: { readonly tree: KeyTree }): JSX.Element | null {
     // A key that the user has just created may be in a new folder.
     if (current !== undefined && lastChange.peek()?.name === current) await tree.reveal(current)
   }
-  useRefreshed(refresh, storeKeyCount.value)
+  useRefreshed(refresh, storeRevision.value)
   const rows = tree.rows.value
   if (rows === undefined) return error.value === undefined ? <Loading /> : null
   return rows.length === 0 ? null : <TreeView tree={tree} rows={rows} selected={current} />

@@ -16,9 +16,8 @@ export interface Row {
   readonly details?: KeyDetails | undefined
 }
 
-/** These change at most once per poll, however busy the store is. */
+/** Changes at most once per poll, however busy the store is. */
 export const storeRevision = computed(() => member.value?.revision ?? 0)
-export const storeKeyCount = computed(() => member.value?.keyCount ?? 0)
 
 export function askFolder(request: FolderRequest): Promise<FolderResponse> {
   return ask<FolderResponse>('api/folder', request)

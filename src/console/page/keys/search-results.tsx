@@ -1,6 +1,7 @@
 /**
  * Searches key names and, optionally, values. The server limits the time per request, so the page
- * keeps requesting until it has enough matches or reaches the end.
+ * keeps requesting until it has enough matches or reaches the end. A cheap search is repeated when
+ * keys change, and a costly one says that it is old.
  */
 
 import { useSignal, type Signal } from '@preact/signals'
@@ -9,15 +10,15 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { SearchResponse, SearchRequest } from '../../api-types.ts'
 import { fromBase64, fromShown, NO_BYTES, toBase64, type Bytes } from '../bytes.ts'
 import { useCommands } from '../commands.ts'
-import { useLoaded } from '../loaded.ts'
 import { parameter } from '../route.ts'
 import { ask } from '../server.ts'
 import { Loading } from '../ui/loading.tsx'
+import { OldNotice } from '../ui/old-notice.tsx'
 import { Problem } from '../ui/problem.tsx'
 import { ScopeNote } from '../ui/scope-note.tsx'
 import { revertCount } from '../undo/undo-button.tsx'
 import { KeyTable } from './key-table.tsx'
-import { readDetails, type Row } from './listing.ts'
+import { readDetails, storeRevision, useRefreshed, type Row } from './listing.ts'
 import { focusSearch } from './search-field.tsx'
 import { t } from './texts.ts'
 import { lastChange } from './writes.ts'
@@ -25,9 +26,18 @@ import { lastChange } from './writes.ts'
 /** The search pauses after this many matches. */
 const ENOUGH = 100
 const TYPING_MS = 150
+/** A search is cheap if it scans this many names or values at most: about 10 ms of work. */
+const CHEAP_NAMES = 20_000
+const CHEAP_VALUES = 2000
+/** The server returns at most this many matches at once. */
+const ROWS_MAX = 1000
 
 interface Found {
   readonly rows: readonly Row[]
+  /** The revision at which the search began; undefined before the first response. */
+  readonly revision?: number
+  /** The search takes one cheap request, so it can be repeated. */
+  readonly isCheap?: boolean
   readonly looked: number
   /** The cursor; null at the end. */
   readonly next: string | null
@@ -47,13 +57,15 @@ export function SearchResults({ text, hasTitle }: SearchResultsProps): JSX.Eleme
   const inValues = parameter('values') !== undefined
   const found = useSignal(NOTHING)
   const abort = useRef<AbortController | undefined>(undefined)
+  const request = { text: toBase64(fromShown(text)), inValues }
+  const restarts = useSignal(0)
   const run = (): void => {
     abort.current = new AbortController()
-    void search({ text: toBase64(fromShown(text)), inValues }, found, abort.current.signal)
+    void search(request, found, abort.current.signal)
   }
   const stop = (): void => {
     abort.current?.abort()
-    found.value = { ...found.value, isBusy: false }
+    found.value = { ...found.value, isBusy: false, isCheap: false }
   }
   // The old results go at once, so that Enter cannot open one of them.
   useLayoutEffect(() => {
@@ -63,21 +75,24 @@ export function SearchResults({ text, hasTitle }: SearchResultsProps): JSX.Eleme
       clearTimeout(timer)
       abort.current?.abort()
     }
-  }, [text, inValues, revertCount.value])
-  const change = lastChange.value
-  const refreshError = useSignal<unknown>(undefined)
-  useLoaded(() => refreshRow(found, change?.name), refreshError, [change])
+  }, [text, inValues, revertCount.value, restarts.value])
+  // Changes that happen during a search are looked for once it has ended.
+  const version = found.value.isBusy ? 0 : storeRevision.value
+  const refreshError = useRefreshed(() => refresh(request, found), version)
   useCommands(() =>
     hasTitle ? [{ title: t('goBack'), shortcut: 'Escape', run: focusSearch }] : [],
   )
 
-  const { rows, looked, next, isBusy, error } = found.value
+  const { rows, revision, isCheap, looked, next, isBusy, error } = found.value
   const count = rows.length
   const outcome = t(next !== null ? 'foundSoFar' : count > 0 ? 'found' : 'nothingFound', { count })
   return (
     <div class="results">
       {hasTitle && <h1>{t('resultsFor', { text })}</h1>}
       <ScopeNote />
+      {revision !== undefined && !isCheap && !isBusy && (
+        <OldNotice revision={revision} onRefresh={() => restarts.value++} />
+      )}
       {count > 0 && <KeyTable rows={rows} folder={NO_BYTES} onLeaveTop={focusSearch} />}
       <Problem error={error ?? refreshError.value} />
       {isBusy && looked === 0 ? (
@@ -107,24 +122,52 @@ async function search(
   try {
     while (found.value.isBusy) {
       const asked = { ...request, after: found.value.next, limit: ENOUGH }
-      const { keys, details, looked, next } = await ask<SearchResponse>('api/search', asked, abort)
+      const response = await ask<SearchResponse>('api/search', asked, abort)
       abort.throwIfAborted()
-      const added = keys.map((key, i) => ({ key: fromBase64(key), details: details[i] }))
-      const rows = [...found.value.rows, ...added]
+      const { revision = response.revision } = found.value
+      const rows = [...found.value.rows, ...rowsIn(response)]
+      const looked = found.value.looked + response.looked
+      const { next } = response
       const isBusy = next !== null && rows.length < enough
-      found.value = { rows, looked: found.value.looked + looked, next, isBusy }
+      const isCheap = !isBusy && isCheapSearch(request, looked, rows.length)
+      found.value = { rows, revision, isCheap, looked, next, isBusy }
     }
   } catch (error) {
-    if (!abort.aborted) found.value = { ...found.value, isBusy: false, error }
+    if (!abort.aborted) found.value = { ...found.value, isBusy: false, isCheap: false, error }
   }
 }
 
-/** An edited key keeps its row even if it no longer matches, so that the list does not jump. */
-async function refreshRow(found: Signal<Found>, key: Bytes | undefined): Promise<void> {
-  if (key === undefined || !found.value.rows.some((row) => row.key === key)) return
-  const details = await readDetails(key)
-  const rows = found.value.rows.flatMap((row) =>
-    row.key !== key ? [row] : details ? [{ key, details }] : [],
-  )
-  found.value = { ...found.value, rows }
+async function refresh(request: SearchRequest, found: Signal<Found>): Promise<void> {
+  const known = found.peek()
+  if (known.isBusy) return
+  const isOld = storeRevision.peek() > (known.revision ?? 0)
+  const fresh = known.isCheap && isOld ? await searchAgain(request, known) : known
+  // The key that the user has edited keeps its row even if it no longer matches.
+  const key = lastChange.peek()?.name
+  let { rows } = fresh
+  if (key !== undefined && known.rows.some((row) => row.key === key)) {
+    const details = await readDetails(key)
+    const others = rows.filter((row) => row.key !== key)
+    rows = details ? [...others, { key, details }].sort((a, b) => (a.key < b.key ? -1 : 1)) : others
+  }
+  // Another search may have started in the meantime.
+  if (found.peek() === known) found.value = { ...fresh, rows }
+}
+
+/** Keeps the old rows if one request is no longer enough. */
+async function searchAgain(request: SearchRequest, known: Found): Promise<Found> {
+  const limit = Math.max(1, Math.ceil(known.rows.length / ENOUGH)) * ENOUGH
+  const response = await ask<SearchResponse>('api/search', { ...request, limit })
+  const { revision, keys, looked, next } = response
+  if (next !== null && keys.length < limit) return { ...known, isCheap: false }
+  const isCheap = isCheapSearch(request, looked, keys.length)
+  return { rows: rowsIn(response), revision, isCheap, looked, next, isBusy: false }
+}
+
+function isCheapSearch({ inValues }: SearchRequest, looked: number, count: number): boolean {
+  return looked <= (inValues ? CHEAP_VALUES : CHEAP_NAMES) && count < ROWS_MAX
+}
+
+function rowsIn({ keys, details }: SearchResponse): Row[] {
+  return keys.map((key, i) => ({ key: fromBase64(key), details: details[i] }))
 }

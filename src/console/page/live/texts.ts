@@ -12,7 +12,19 @@ export const t = translator({
   waiting: ['Waiting for changes…', '等待变更……'],
   rate: ['{rate} {rate|change|changes}/s', '每秒 {rate} 次变更'],
   unseen: ['{count} new {count|change|changes} while paused', '暂停后又有 {count} 次变更'],
-  gap: [
+  unseenAndMore: [
+    '{count} new {count|change|changes} while paused, and others that were not kept',
+    '暂停后又有 {count} 次变更，另有部分变更未保留',
+  ],
+  droppedGap: [
+    'Changes are missing here, because this page keeps only the latest ones.',
+    '此处缺少部分变更，因为本页只保留最新的变更。',
+  ],
+  skippedGap: [
+    'Changes were skipped here, because there were too many to catch up with.',
+    '此处跳过了部分变更，因为数量过多，无法全部补上。',
+  ],
+  compactedGap: [
     'Changes may be missing here, because the server no longer has that history.',
     '此处可能缺少部分变更，因为服务器已不再保留这段历史。',
   ],

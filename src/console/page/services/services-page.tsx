@@ -1,10 +1,11 @@
 /** Shows the services in DNS: registered, failing, disabled and recently removed instances. */
 
-import { useSignal, type ReadonlySignal, type Signal } from '@preact/signals'
+import { computed, useSignal, type ReadonlySignal, type Signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { ServicesResponse, ServicesRequest, ServiceState } from '../../api-types.ts'
 import { fromText, shown, toBase64, type Bytes } from '../bytes.ts'
+import { now } from '../cluster-state.ts'
 import { followKeys } from '../follow.ts'
 import type { Polled } from '../polled.ts'
 import { mayReadPrefix } from '../own-permissions.ts'
@@ -22,6 +23,9 @@ type Datacenter = ServicesResponse['datacenters'][number]
 /** An import reports its progress every ten seconds. */
 const BEHIND_SECONDS = 30
 const REFRESH_MS = 10_000
+
+/** Check output and the lag of a copy change outside the watched keys, so they are polled. */
+const period = computed(() => Math.floor(now.value / REFRESH_MS))
 
 export function ServicesPage(): JSX.Element {
   const { parameters } = route.value
@@ -151,46 +155,14 @@ function Services({ folder, filter, isCopy, datacenters }: ServicesProps): JSX.E
 /** Loads the services, and reloads them after each change. */
 function useServices(folder: Bytes): ReadonlySignal<Polled<ServicesResponse>> {
   const state = useSignal<Polled<ServicesResponse>>({ response: undefined, error: undefined })
-  useEffect(() => {
-    let isLoading = false
-    /** Whether something has changed since the last request. */
-    let isStale = false
-    const onError = (error: unknown): void => void (state.value = { ...state.value, error })
-    const load = async (abort?: AbortSignal): Promise<number> => {
-      const request: ServicesRequest = { prefix: toBase64(folder) }
-      const response = await ask<ServicesResponse>('api/services', request, abort)
-      state.value = { response, error: undefined }
-      return response.revision
-    }
-    const loadAgain = async (): Promise<void> => {
-      isStale = true
-      if (isLoading) return
-      isLoading = true
-      try {
-        while (isStale) {
-          isStale = false
-          await load()
-        }
-      } finally {
-        isLoading = false
-      }
-    }
-    const unfollow = followKeys(folder, true, {
-      begin: async (abort) => (await load(abort)) + 1,
-      onUpdate: ({ events }) => {
-        if (events.length > 0) loadAgain().catch(onError)
-      },
-      onError,
-    })
-    // Also poll for changes outside these keys: new check output, or a copy that lags.
-    const timer = setInterval(() => {
-      if (!document.hidden) loadAgain().catch(onError)
-    }, REFRESH_MS)
-    return () => {
-      clearInterval(timer)
-      unfollow()
-    }
-  }, [])
+  const read = async (abort: AbortSignal): Promise<number> => {
+    const request: ServicesRequest = { prefix: toBase64(folder) }
+    const response = await ask<ServicesResponse>('api/services', request, abort)
+    state.value = { response, error: undefined }
+    return response.revision
+  }
+  const onError = (error: unknown): void => void (state.value = { ...state.value, error })
+  useEffect(() => followKeys(folder, true, { read, onError }), [period.value])
   return state
 }
 

@@ -50,6 +50,7 @@ export type ConsolePath =
   | '/quorate.Keys/search'
   | '/quorate.Keys/services'
   | '/quorate.Keys/sizes'
+  | '/quorate.Keys/times'
   | '/quorate.Keys/traffic'
   | '/quorate.Keys/watchers'
   | '/quorate.Member/diagnosis'
@@ -169,6 +170,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/quorate.Keys/search': 'keys',
   '/quorate.Keys/services': 'keys',
   '/quorate.Keys/sizes': 'keys',
+  '/quorate.Keys/times': 'user',
   '/quorate.Keys/traffic': 'administrator',
   '/quorate.Keys/watchers': 'keys',
   '/quorate.Member/diagnosis': 'user',
