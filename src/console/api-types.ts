@@ -405,6 +405,8 @@ export interface LockPlace {
   readonly key: string
   /** The start of the value, which is the candidate's name in an election. */
   readonly value: string
+  /** That part of the value shows a password or a token. */
+  readonly hasSecret?: true
   /** In hex, as etcdctl prints it; empty if the key has no lease. */
   readonly lease: string
   /** Null without a lease, or if the user may not read all its keys. */

@@ -35,11 +35,11 @@ export function MaskedDifference({
   )
 }
 
-export function Difference({
+function Difference({
   before,
   after,
   masks,
-}: DifferenceProps & { readonly masks?: boolean }): JSX.Element {
+}: DifferenceProps & { readonly masks: boolean }): JSX.Element {
   const lines = useMemo(
     () => differenceOf(readable(before, after), readable(after, before), masks),
     [before, after, masks],

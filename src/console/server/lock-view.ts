@@ -13,6 +13,7 @@ import type { ConsoleRequest } from './console-request.ts'
 import { describeLeases, maySeeLease } from './lease-view.ts'
 import { findQueues, placesOf, turnOf } from './lock-queues.ts'
 import { ResponseRoom } from './response-room.ts'
+import { secretMark } from './secret-mark.ts'
 
 /** Response limits: leases, queues, places per queue, leases of places, and bytes per value. */
 const LEASES_MAX = 100
@@ -125,6 +126,7 @@ function placeOf(
   return {
     key: room.base64(key),
     value: room.base64(valueOf(record).subarray(0, VALUE_BYTES)),
+    ...secretMark(valueOf(record), 0, VALUE_BYTES),
     lease: lease?.id.toString(16) ?? '',
     createRevision,
     time: stamps.timeOf(createRevision) ?? null,

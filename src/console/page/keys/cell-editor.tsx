@@ -11,6 +11,7 @@ import { fromText, NO_BYTES, shown, toText, type Bytes } from '../bytes.ts'
 import { saveKey } from '../key-value.ts'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
+import { maskedText } from '../ui/secret.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
 import { editorLink } from './address.ts'
 import { drafts, dropSaved, StorageWarning, updateDraft } from './drafts.tsx'
@@ -96,7 +97,7 @@ export function CellEditor({ name, details, onClose }: CellEditorProps): JSX.Ele
       </div>
       {isOutdated && (
         <p class="caution" role="alert">
-          {t('changedTo')} <code>{theirs.slice(0, 80)}</code>{' '}
+          {t('changedTo')} <code>{maskedText(name, theirs.slice(0, 80), details.hasSecret)}</code>{' '}
           <a href={editorLink(name)}>{t('compare')}</a>
         </p>
       )}

@@ -9,7 +9,7 @@ import { useEffect, useMemo } from 'preact/hooks'
 import { namedSyntax } from '../../../transfer/value-syntax.ts'
 import { NO_BYTES, shown, type Bytes } from '../bytes.ts'
 import { useCommands } from '../commands.ts'
-import { Difference } from '../difference.tsx'
+import { MaskedDifference } from '../difference.tsx'
 import { saveKey, type KeyValue } from '../key-value.ts'
 import { mayWrite } from '../own-permissions.ts'
 import { setParameters } from '../route.ts'
@@ -103,7 +103,7 @@ export function Editor({ name, current, onOutdated }: EditorProps): JSX.Element 
   return (
     // Overwriting takes a deliberate click, and not the second of two quick Ctrl+Enters.
     <div class="stack" onKeyDown={formKeys(overwrites ? undefined : submit, stepBack)}>
-      {isOutdated && <Conflict base={base} current={current} />}
+      {isOutdated && <Conflict name={name} base={base} current={current} />}
       <CodeField
         text={first}
         label={t('value')}
@@ -124,7 +124,7 @@ export function Editor({ name, current, onOutdated }: EditorProps): JSX.Element 
               {t('keepTheirs')}
             </label>
           )}
-          <StableDifference before={reviewed.theirs} after={after} />
+          <MaskedDifference name={name} before={reviewed.theirs} after={after} />
           <MessageField text={message} />
         </div>
       )}
@@ -211,10 +211,11 @@ function useSyntaxProblem(
 }
 
 function Conflict(props: {
+  readonly name: Bytes
   readonly base: EditDraft['base']
   readonly current: KeyValue | null
 }): JSX.Element {
-  const { base, current } = props
+  const { name, base, current } = props
   const revisions = { revision: String(current?.modRevision), base: String(base.revision) }
   return (
     <div class="card warning">
@@ -223,12 +224,7 @@ function Conflict(props: {
           ? t('changedMeanwhile', revisions)
           : t(base.isLeased ? 'leaseEnded' : 'deletedMeanwhile')}
       </p>
-      {current && <StableDifference before={base.value} after={current.value} />}
+      {current && <MaskedDifference name={name} before={base.value} after={current.value} />}
     </div>
   )
-}
-
-/** Compares again only when a value changes, and not on every keystroke. */
-function StableDifference({ before, after }: Parameters<typeof Difference>[0]): JSX.Element {
-  return useMemo(() => <Difference before={before} after={after} />, [before, after])
 }

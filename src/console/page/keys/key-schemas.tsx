@@ -4,6 +4,7 @@ import type { JSX } from 'preact'
 import type { KeySchemasResponse } from '../../api-types.ts'
 import { fromBase64, shown, toBase64, type Bytes } from '../bytes.ts'
 import { usePolled } from '../polled.ts'
+import { MaskedText } from '../ui/secret.tsx'
 import { t } from './texts.ts'
 
 const POLL_MS = 30_000
@@ -24,7 +25,7 @@ export function KeySchemas({ name }: { readonly name: Bytes }): JSX.Element | nu
             <code>{shown(fromBase64(pattern))}</code>{' '}
             {fromBase64(pattern).endsWith('/') && <span class="quiet">{t('folderSchema')}</span>}
           </summary>
-          <pre tabIndex={0}>{text}</pre>
+          <pre tabIndex={0}><MaskedText text={text} /></pre>
         </details>
       ))}
       {response.more && <p class="quiet">{t('moreSchemas')}</p>}

@@ -13,7 +13,7 @@ import { mayWrite } from '../own-permissions.ts'
 import { linkTo, parameter, setParameters } from '../route.ts'
 import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
-import { Secret } from '../ui/secret.tsx'
+import { reveal, Secret } from '../ui/secret.tsx'
 import { Ago } from '../ui/time.tsx'
 import { WriteMessage } from '../ui/write-message.tsx'
 import { currentSearch, follow, newKeyLink } from './address.ts'
@@ -31,7 +31,11 @@ import { Watchers } from './watchers.tsx'
 /** `undefined` while loading, `null` if the key does not exist. */
 type Known = KeyValue | null | undefined
 
-const openEditor = (): void => setParameters({ edit: '1' })
+/** The user asks for the value by editing it. An address that opens the editor does not. */
+function openEditor(name: Bytes): void {
+  setParameters({ edit: '1' })
+  reveal(name)
+}
 
 export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
   const known = useSignal<Known>(undefined)
@@ -44,6 +48,9 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
   // A draft stays within reach, even if its key is gone or can no longer be read or written.
   const mayEdit = draft ? kv !== undefined || error.value !== undefined : isText && mayWrite(name)
   const isEditing = mayEdit && parameter('edit') !== undefined
+  // A secret that the user is typing must not hide the editor.
+  const opensSecret = useMemo(() => hasSecret || containsSecret(draft?.text ?? ''), [isEditing])
+  const edit = (): void => openEditor(name)
   const remove = (): void => confirmDeletion(name, kv?.modRevision ?? -1)
   const leave = (): void =>
     follow(parameter('q') ? linkTo('keys', currentSearch()) : linkAbove(name))
@@ -52,7 +59,7 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
       ? []
       : [
           ...(mayEdit
-            ? [{ title: t('edit'), hint: shown(name), shortcut: 'e', run: openEditor }]
+            ? [{ title: t('edit'), hint: shown(name), shortcut: 'e', run: edit }]
             : []),
           ...(kv && mayWrite(name)
             ? [{ title: t('delete'), hint: shown(name), shortcut: 'Delete', run: remove }]
@@ -67,7 +74,7 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
         <div class="toolbar">
           <Facts kv={kv} />
           {!isEditing && mayEdit && (
-            <button type="button" class="primary" aria-keyshortcuts="e" onClick={openEditor}>
+            <button type="button" class="primary" aria-keyshortcuts="e" onClick={edit}>
               {t('edit')}
             </button>
           )}
@@ -80,7 +87,9 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
       )}
       <Problem error={error.value} />
       {isEditing ? (
-        <Editor name={name} current={kv} onOutdated={(current) => (known.value = current)} />
+        <Secret name={name} hasSecret={opensSecret}>
+<Editor name={name} current={kv} onOutdated={(current) => (known.value = current)} />
+</Secret>
       ) : (
         <>
           {draft && <DraftNotice name={name} />}
@@ -126,7 +135,7 @@ function DraftNotice({ name }: { readonly name: Bytes }): JSX.Element {
   return (
     <p class="caution actions">
       {t('hasDraft')}
-      <button type="button" onClick={openEditor}>
+      <button type="button" onClick={() => openEditor(name)}>
         {t('continueEditing')}
       </button>
       <button type="button" onClick={() => drafts.remove('edit', name)}>

@@ -4,6 +4,7 @@ import type { JSX } from 'preact'
 import type { WatchersResponse } from '../../api-types.ts'
 import { toBase64, type Bytes } from '../bytes.ts'
 import { usePolled } from '../polled.ts'
+import { MaskedText } from '../ui/secret.tsx'
 import { t } from './texts.ts'
 
 type Watch = WatchersResponse['watches'][number]
@@ -63,7 +64,7 @@ function WatchRow({ watch }: { readonly watch: Watch }): JSX.Element {
       {report && report.status !== 'applied' && report.applied > 0 && (
         <span>{t('runsRevision', { revision: String(report.applied) })}</span>
       )}
-      {report?.reason && <span class="code">{report.reason}</span>}
+      {report?.reason && <span class="code"><MaskedText text={report.reason} /></span>}
     </li>
   )
 }

@@ -5,6 +5,7 @@ import type { ShownLease, LockPlace, LockQueue } from '../../api-types.ts'
 import { fromBase64, shown, toText } from '../bytes.ts'
 import { now } from '../cluster-state.ts'
 import { agoText, elapsedText } from '../time-text.ts'
+import { isMasked } from '../ui/secret.tsx'
 import { Time } from '../ui/time.tsx'
 import { t } from './texts.ts'
 
@@ -13,10 +14,10 @@ import { t } from './texts.ts'
  */
 const OVERDUE_SHARE = 0.5
 
-/** Returns the best available name: the key's value, the client's address, or the lease's ID. */
-export function nameOf({ key, value, lease, leaseState }: LockPlace): string {
+/** Returns the best name: the key's value unless it is secret, the client's address, or the lease. */
+export function nameOf({ key, value, hasSecret, lease, leaseState }: LockPlace): string {
   const text = toText(fromBase64(value))?.trim()
-  if (text) return text
+  if (text && !isMasked(fromBase64(key), hasSecret)) return text
   if (lease === '') return shown(fromBase64(key))
   return leaseState?.holder?.address || t('leased', { lease })
 }

@@ -5,6 +5,7 @@ import type { ServicesResponse, ServiceState } from '../../api-types.ts'
 import { fromBase64, shown } from '../bytes.ts'
 import { linkTo } from '../route.ts'
 import { dateText, elapsedText } from '../time-text.ts'
+import { MaskedText } from '../ui/secret.tsx'
 import { Ago } from '../ui/time.tsx'
 import { maySwitch, RotationSwitch } from './rotation-switch.tsx'
 import { tagsOf } from './tags.ts'
@@ -118,7 +119,7 @@ export function Instances({ instances, since, isLast }: InstancesProps): JSX.Ele
               <td class="wide tags">
                 {tagsOf(instance).map((text, at) => (
                   <span key={at} class="badge plain">
-                    {text}
+<MaskedText text={text} />
                   </span>
                 ))}
               </td>
@@ -151,7 +152,9 @@ function Mark({ by, reason, until = '' }: NonNullable<ServiceState['disabled']>)
     <div class="mark">
       <span class="badge warn">{t('isDisabled')}</span>{' '}
       {endMs > 0 && `${t('disabledUntil', { time: dateText(endMs) })} `}
-      {[by && t('disabledBy', { by }), reason].filter((text) => text !== '').join(': ')}
+      {by && t('disabledBy', { by })}
+{by && reason && ': '}
+<MaskedText text={reason} />
     </div>
   )
 }
@@ -167,7 +170,7 @@ function State({ instance }: { readonly instance: ServiceState }): JSX.Element {
         <span class={`badge ${isPassing ? 'good' : 'bad'}`}>
           {t(isPassing ? 'passes' : 'fails')}
         </span>{' '}
-        <span class="quiet">{check.output}</span>
+        <span class="quiet"><MaskedText text={check.output} /></span>
       </span>
     )
   }

@@ -7,6 +7,7 @@ import { ask } from '../server.ts'
 import { t } from '../texts.ts'
 import { entriesFrom } from '../undo/steps.ts'
 import type { Apply } from '../undo/revert-target.ts'
+import { MaskedText } from './secret.tsx'
 
 const SHOWN = 5
 
@@ -47,7 +48,7 @@ export function SchemaProblems({
   return (
     <div class="problem" role="alert">
       {problems.slice(0, SHOWN).map((problem) => (
-        <p key={problem}>{problem}</p>
+        <p key={problem}><MaskedText text={problem} /></p>
       ))}
       {problems.length > SHOWN && <p>{t('andMore', { count: problems.length - SHOWN })}</p>}
     </div>

@@ -1,9 +1,13 @@
-/** Masks a secret, known by its key's name or by its shape, until the user asks for it. */
+/**
+ * Every stored value reaches the page through this file. It masks a secret, known by its key's name
+ * or by its shape, until the user asks for it.
+ */
 
 import { effect, signal } from '@preact/signals'
 import type { ComponentChildren, JSX } from 'preact'
 import { looksSecret, MASK } from '../../../transfer/secret-names.ts'
-import type { Bytes } from '../bytes.ts'
+import { maskSecrets } from '../../../transfer/secret-shapes.ts'
+import { fromText, type Bytes } from '../bytes.ts'
 import { route } from '../route.ts'
 import { t } from '../texts.ts'
 
@@ -25,6 +29,11 @@ export function isMasked(name: Bytes, hasSecret = false): boolean {
   return (hasSecret || looksSecret(name)) && !revealed.value.includes(name)
 }
 
+/** Unmasks a key's values until the user leaves the view. */
+export function reveal(name: Bytes): void {
+  revealed.value = [...revealed.value, name]
+}
+
 /** For places that cannot hold a button. */
 export function maskedText(name: Bytes, text: string, hasSecret = false): string {
   return isMasked(name, hasSecret) ? MASK : text
@@ -32,6 +41,18 @@ export function maskedText(name: Bytes, text: string, hasSecret = false): string
 
 export function Secret({ name, hasSecret, children }: SecretProps): JSX.Element {
   return isMasked(name, hasSecret) ? <RevealButton name={name} text={MASK} /> : <>{children}</>
+}
+
+/** Shows a text that a client wrote, such as a check's output, and masks only the secrets in it. */
+export function MaskedText({ text }: { readonly text: string }): JSX.Element {
+  const masked = maskSecrets(text)
+  const name = fromText(text)
+  if (masked === text || !isMasked(name, true)) return <>{text}</>
+  return (
+    <>
+      {masked} <RevealButton name={name} />
+    </>
+  )
 }
 
 export function RevealButton({
@@ -47,7 +68,7 @@ export function RevealButton({
       class="link secret"
       title={t('showSecret')}
       aria-label={t('showSecret')}
-      onClick={() => (revealed.value = [...revealed.value, name])}
+      onClick={() => reveal(name)}
     >
       {text}
     </button>

@@ -4,6 +4,7 @@ import type { Signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { MESSAGE_MAX } from '../../../base/write-message.ts'
 import { t } from '../texts.ts'
+import { MaskedText } from './secret.tsx'
 
 export function MessageField({ text }: { readonly text: Signal<string> }): JSX.Element {
   return (
@@ -26,5 +27,5 @@ export function WriteMessage({
 }: {
   readonly text: string | undefined
 }): JSX.Element | null {
-  return text === '' ? null : <bdi class="write-message">{text}</bdi>
+  return text === '' ? null : <bdi class="write-message"><MaskedText text={text} /></bdi>
 }

@@ -17,7 +17,7 @@ import { useLoaded } from '../loaded.ts'
 import { ask } from '../server.ts'
 import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
-import { maskedText } from '../ui/secret.tsx'
+import { MaskedText, maskedText } from '../ui/secret.tsx'
 import { excerptText } from './excerpt-text.ts'
 import type { RevertTarget } from './revert-target.ts'
 import { differentCount, exceededQuotas, previewSteps } from './steps.ts'
@@ -146,7 +146,7 @@ function Row({ target, sample, isOpen }: RowProps & { readonly isOpen: boolean }
         </summary>
         {wasOpened.value && <Values target={target} sample={sample} />}
       </details>
-      {sample.problem && <p class="quiet">{sample.problem}</p>}
+      {sample.problem && <p class="quiet"><MaskedText text={sample.problem} /></p>}
     </li>
   )
 }
