@@ -439,6 +439,11 @@ export interface ShownLease {
 /** Lists the service records that DNS serves, below a prefix such as `/skydns/local/`. */
 export interface ServicesRequest {
   readonly prefix: string
+  /**
+   * A domain's labels in key order, such as `local/skydns/`. It selects that folder of the prefix
+   * or, if there is none, all services with these labels in their names.
+   */
+  readonly labels?: string
 }
 
 export interface ServicesResponse {
@@ -450,6 +455,8 @@ export interface ServicesResponse {
   readonly more: boolean
   /** Instances that are out of DNS because their health check is failing. */
   readonly failing: readonly ServiceState[]
+  /** The user may not read the check results, so `failing` is empty. */
+  readonly hidesChecks?: true
   /** Instances that are out of rotation, whatever their health. Absent if there are none. */
   readonly disabled?: readonly ServiceState[] | undefined
   /** Recently removed instances that have not returned, newest first. */
@@ -467,6 +474,8 @@ export interface ServiceState {
   /** The DNS name, including its zone. */
   readonly service: string
   readonly id: string
+  /** Resolvers cannot ask for its key's name, such as `Up` or `web:v1`. */
+  readonly notInDns?: true | undefined
   /** The key that takes it out of rotation. */
   readonly markKey: string
   /** Empty if it is disabled and no longer registered. */
@@ -549,7 +558,7 @@ export interface TrafficResponse {
   readonly changes: number
   /** The folders with the most changes. */
   readonly folders: readonly { readonly key: string; readonly count: number }[]
-  /** The largest records written. */
+  /** The largest values written. */
   readonly values: readonly { readonly key: string; readonly bytes: number }[]
 }
 

@@ -7,7 +7,7 @@ import type { ListedChange, HistoryResponse, HistoryRequest } from '../api-types
 import { fromBase64, NO_BYTES, toBase64, type Bytes } from './bytes.ts'
 import { member } from './cluster-state.ts'
 import { MaskedDifference } from './difference.tsx'
-import { followKeys } from './follow.ts'
+import { followState } from './follow.ts'
 import { Problem } from './ui/problem.tsx'
 import { ask } from './server.ts'
 import { t } from './history/texts.ts'
@@ -36,7 +36,7 @@ export function Changes({ name }: { readonly name: Bytes }): JSX.Element {
     return response.value.revision
   }
   useEffect(
-    () => followKeys(name, false, { read, onError: (thrown) => (error.value = thrown) }),
+    () => followState(name, false, { read, onError: (thrown) => (error.value = thrown) }),
     [limit.value, oldestRevision.value],
   )
 

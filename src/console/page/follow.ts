@@ -13,6 +13,7 @@ import type { Gap, WatchPosition } from './watch-position.ts'
 
 /** Two watches of one follower start at least this far apart. */
 const PACE_MS = 1000
+const TIMES_TIMEOUT_MS = 5000
 
 const isSilent = computed(() => silentSince.value !== undefined)
 
@@ -38,11 +39,20 @@ export interface ChangeView {
   readonly onError: (error: unknown) => void
 }
 
-/** Keeps a view current, and returns a function that stops. */
-export function followKeys(
-  key: Bytes,
-  isPrefix: boolean,
-  view: StateView | ChangeView,
+/** Returns a function that stops following. */
+export function followState(key: Bytes, isPrefix: boolean, view: StateView): () => void {
+  return keepWatching((abort) => watchState(key, isPrefix, view, abort), view.onError)
+}
+
+/** Returns a function that stops following. */
+export function followChanges(prefix: Bytes, view: ChangeView): () => void {
+  return keepWatching((abort) => watchChanges(prefix, view, abort), view.onError)
+}
+
+/** Runs one watch after another while the tab is visible. */
+function keepWatching(
+  watch: (abort: AbortSignal) => Promise<void>,
+  onError: (error: unknown) => void,
 ): () => void {
   let abort = new AbortController()
   let timer: number | undefined
@@ -60,11 +70,9 @@ export function followKeys(
   const run = async (signal: AbortSignal): Promise<void> => {
     const dueMs = performance.now() + PACE_MS
     try {
-      await ('read' in view
-        ? watchState(key, isPrefix, view, signal)
-        : watchChanges(key, isPrefix, view, signal))
+      await watch(signal)
     } catch (error) {
-      if (!signal.aborted) view.onError(error)
+      if (!signal.aborted) onError(error)
     }
     if (!signal.aborted) timer = setTimeout(restart, dueMs - performance.now())
   }
@@ -86,7 +94,7 @@ export function followKeys(
 
 /** Returns when each revision was written, in Unix milliseconds, or null if that is unknown. */
 export async function timesOf(revisions: readonly number[]): Promise<TimesResponse['times']> {
-  return (await ask<TimesResponse>('api/times', { revisions }, undefined, 5 * PACE_MS)).times
+  return (await ask<TimesResponse>('api/times', { revisions }, undefined, TIMES_TIMEOUT_MS)).times
 }
 
 async function watchState(
@@ -108,13 +116,12 @@ async function watchState(
 }
 
 async function watchChanges(
-  key: Bytes,
-  isPrefix: boolean,
+  prefix: Bytes,
   { position, onChanges, onGap }: ChangeView,
   abort: AbortSignal,
 ): Promise<void> {
   try {
-    for await (const update of watchKeys(key, isPrefix, position.resume(), abort)) {
+    for await (const update of watchKeys(prefix, true, position.resume(), abort)) {
       abort.throwIfAborted()
       const gap = position.skipIfLost(update)
       if (gap !== undefined) return onGap(gap)

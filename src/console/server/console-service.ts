@@ -34,7 +34,7 @@ import { ReadableKeys } from './readable-keys.ts'
 import { ResponseRoom } from './response-room.ts'
 import { pastFolder } from './revert/past-folder.ts'
 import { previewStep, revertStep, valuesToWrite, type RevertPorts } from './revert/revert-steps.ts'
-import { viewServices } from './service-view.ts'
+import { selectServices, viewServices } from './service-view.ts'
 import { viewClients } from './client-view.ts'
 import { viewSizes } from './size-view.ts'
 import { viewSlow } from './slow-view.ts'
@@ -82,7 +82,8 @@ export class ConsoleService {
       ),
       own('/quorate.Keys/times', (request) => viewTimes(stamps, request)),
       this.#read('/quorate.Keys/services', belowPrefix, (request, yieldTurn, call) => {
-        const prefix = request.key('prefix')
+        const selection = selectServices(store, request)
+        const { prefix } = selection
         const mayRead = (start: string): boolean => {
           const value = pairOfPrefix(start as Key)
           return access.problemWith({ case: 'range', value }, call.identity) === undefined
@@ -91,7 +92,7 @@ export class ConsoleService {
         const showsChecks = mayRead(checkKeyOf(prefix))
         const room = new ResponseRoom(call)
         const ports = { store, times: stamps, leases, datacenters: copies, showsChecks, room }
-        return viewServices(ports, request, yieldTurn)
+        return viewServices(ports, selection, yieldTurn)
       }),
       this.#read('/quorate.Keys/traffic', everything, (_request, yieldTurn, call) =>
         viewTraffic(store, yieldTurn, new ResponseRoom(call)),

@@ -20,7 +20,7 @@ import {
   nameOfInstance,
   type ServiceInstance,
 } from '../../discovery/service-instance.ts'
-import { checkedKey, checkKeyOf, COPIES } from '../../discovery/service-keys.ts'
+import { checkedKey, checkKeyOf, COPIES, homeKey } from '../../discovery/service-keys.ts'
 import type { RevisionTimes } from './key-history.ts'
 import { base64 } from './prefix.ts'
 import type { ResponseRoom } from './response-room.ts'
@@ -36,6 +36,8 @@ const SLICE_RECORDS = 100
 const SLICE_BYTES = 256 * 1024
 /** The most check results to scan for failures. */
 const CHECKS_MAX = 20_000
+/** The length of the longest DNS name. */
+const LABELS_MAX = 255
 const CRITICAL = Buffer.from('"critical"')
 
 export interface ServiceViewPorts {
@@ -49,19 +51,42 @@ export interface ServiceViewPorts {
   readonly room: ResponseRoom
 }
 
-export async function viewServices(
-  ports: ServiceViewPorts,
-  request: ConsoleRequest,
-  yieldTurn: Yield,
-): Promise<ServicesResponse> {
+/** The services below `prefix` whose keys contain `labels`, in any case. */
+interface ServiceSelection {
+  readonly prefix: Key
+  readonly labels: string
+}
+
+export function selectServices(store: Store, request: ConsoleRequest): ServiceSelection {
   const prefix = request.key('prefix')
   if (!prefix.startsWith(SERVICE_PREFIX) && !prefix.startsWith(COPIES)) {
     throw invalidArgument(`prefix must start with ${SERVICE_PREFIX} or ${COPIES}`)
   }
+  const labels = request.key('labels')
+  if (labels.length > LABELS_MAX) throw invalidArgument(`labels is longer than ${LABELS_MAX} bytes`)
+  const folder = (prefix + labels) as Key
+  const exists = [folder, checkKeyOf(folder) as Key].some(
+    (start) => store.count(prefixRange(start), store.currentRevision) > 0,
+  )
+  return exists ? { prefix: folder, labels: '' } : { prefix, labels: labels.toLowerCase() }
+}
+
+function isSelected({ labels }: ServiceSelection, key: Key): boolean {
+  return homeKey(key)
+    .toLowerCase()
+    .includes(`/${labels}`, SERVICE_PREFIX.length - 1)
+}
+
+export async function viewServices(
+  ports: ServiceViewPorts,
+  selection: ServiceSelection,
+  yieldTurn: Yield,
+): Promise<ServicesResponse> {
+  const { prefix } = selection
   const { store } = ports
   // A client that watches from this revision misses no change made between the slices.
   const revision = store.currentRevision
-  const removed = removedBelow(ports, prefix)
+  const removed = removedBelow(ports, selection)
   const instances: ServiceState[] = []
   const disabled: ServiceState[] = []
   const isFull = (): boolean => instances.length >= INSTANCES || disabled.length >= DISABLED
@@ -72,26 +97,28 @@ export async function viewServices(
     start = undefined
     let bytes = 0
     for (const { key, modRevision, createRevision } of versions) {
+      start = `${key}\0` as Key
+      if (!isSelected(selection, key)) continue
       const record = store.record(modRevision)
       const mark = isMarkKey(key) && readMark(decodeKeyValue(record).value)
       if (mark) disabled.push(...disabledState(ports, markedKey(key), mark))
       else if (!isDisabled(store, key))
         instances.push(...stateIn(ports, key, record, createRevision))
       bytes += record.length
-      start = `${key}\0` as Key
       if (bytes >= SLICE_BYTES || isFull()) break
     }
     if (start !== undefined) await yieldTurn()
   }
   const more =
     start !== undefined && store.versionsAt(start, end, store.currentRevision, 1).length > 0
-  const failing = ports.showsChecks ? await failingBelow(ports, prefix, yieldTurn) : []
+  const failing = ports.showsChecks ? await failingBelow(ports, selection, yieldTurn) : []
   const shownKeys = new Set([...failing, ...disabled].map(({ key }) => key))
   return {
     revision,
     instances,
     more,
     failing,
+    ...(!ports.showsChecks && { hidesChecks: true }),
     ...(disabled.length > 0 && { disabled }),
     removed: removed.filter(({ key }) => !shownKeys.has(key)),
     datacenters: ports.datacenters.map(({ name, lagSeconds }) => ({ name, lagSeconds })),
@@ -101,12 +128,12 @@ export async function viewServices(
 /** Returns the unregistered instances whose health check is critical. */
 async function failingBelow(
   ports: ServiceViewPorts,
-  prefix: Key,
+  selection: ServiceSelection,
   yieldTurn: Yield,
 ): Promise<ServiceState[]> {
   const { store } = ports
   const failing: ServiceState[] = []
-  const range = prefixRange(checkKeyOf(prefix) as Key)
+  const range = prefixRange(checkKeyOf(selection.prefix) as Key)
   let start = rangeStart(range)
   for (let seen = 0; seen < CHECKS_MAX; seen += SLICE_RECORDS) {
     const { currentRevision } = store
@@ -117,7 +144,7 @@ async function failingBelow(
       // Most checks pass, and need not be decoded.
       if (!Buffer.from(record.buffer, record.byteOffset, record.length).includes(CRITICAL)) continue
       const key = checkedKey(checkKey) as Key
-      if (versionOf(store, key) || isDisabled(store, key)) continue
+      if (!isSelected(selection, key) || versionOf(store, key) || isDisabled(store, key)) continue
       failing.push(...failingState(ports, key, record))
       if (failing.length === INSTANCES) return failing
     }
@@ -182,15 +209,15 @@ function checkOf(ports: ServiceViewPorts, key: Key): CheckResult | undefined {
 }
 
 /** Newest first. */
-function removedBelow(ports: ServiceViewPorts, prefix: Key): ServiceState[] {
+function removedBelow(ports: ServiceViewPorts, selection: ServiceSelection): ServiceState[] {
   const { store } = ports
   const seen = new Set<Key>()
-  return store.newestChanges(prefixRange(prefix), CHANGES).flatMap((change) => {
+  return store.newestChanges(prefixRange(selection.prefix), CHANGES).flatMap((change) => {
     const { key, main, version, previous } = change
     const isNewest = !seen.has(key)
     seen.add(key)
     if (!isNewest || isMarkKey(key) || version !== 0 || previous === undefined) return []
-    return stateIn(ports, key, store.record(previous), main)
+    return isSelected(selection, key) ? stateIn(ports, key, store.record(previous), main) : []
   })
 }
 
@@ -213,7 +240,8 @@ function stateIn(
 
 function shownFields(
   key: Key,
-  { service, id, host, port, tags, meta }: ServiceInstance,
+  { service, id, host, port, tags, meta, notInDns }: ServiceInstance,
 ): Omit<ServiceState, 'time' | 'leaseSeconds'> {
-  return { key: base64(key), markKey: base64(markKeyOf(key)), service, id, host, port, tags, meta }
+  const keys = { key: base64(key), markKey: base64(markKeyOf(key)) }
+  return { ...keys, service, id, host, port, tags, meta, notInDns }
 }

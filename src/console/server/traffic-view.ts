@@ -2,6 +2,7 @@
 
 import type { TrafficResponse } from '../api-types.ts'
 import type { Key } from '../../base/key.ts'
+import { valueOf } from '../../mvcc/kv.ts'
 import type { Store } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/reads/sliced-reads.ts'
 import type { ResponseRoom } from './response-room.ts'
@@ -27,7 +28,8 @@ export async function viewTraffic(
     for (const [i, { key, main, sub, version }] of changes.entries()) {
       const folder = FOLDER.exec(key)?.[0] ?? key
       folders.set(folder, (folders.get(folder) ?? 0) + 1)
-      if (version > 0 && !sizes.has(key)) sizes.set(key, store.record({ main, sub }).length)
+      if (version > 0 && !sizes.has(key))
+        sizes.set(key, valueOf(store.record({ main, sub })).length)
       if (i % SLICE_CHANGES === SLICE_CHANGES - 1) await yieldTurn()
     }
     return {

@@ -56,6 +56,8 @@ export class ElectionLog {
     }
     const withoutMs = this.#lostMs === undefined ? 0 : clock.nowMs() - this.#lostMs
     this.#lostMs = undefined
+    // A term has one leader, so finding it again after a silence is no election.
+    if (term === this.#elections.at(-1)?.term) return
     this.#elections.push({ time: wallMs(), term, leader, reason: this.#reason, withoutMs })
     if (this.#elections.length > ELECTIONS_MAX) this.#elections.shift()
   }

@@ -44,6 +44,15 @@ test('a reachable leader counts as replaced, and this member as resigned', () =>
   expect(newest()).toMatchObject({ leader: 'c', reason: 'resigned' })
 })
 
+test('a leader that returns in the same term is no election, and its absence is forgotten', () => {
+  elections.onLeader(NO_MEMBER, 2)
+  clock.advance(2000)
+  elections.onLeader('b', 2)
+  expect(elections.last).toHaveLength(1)
+  elections.onLeader('b', 3)
+  expect(newest()).toMatchObject({ leader: 'b', term: 3, withoutMs: 0 })
+})
+
 test('the last twenty elections are kept', () => {
   for (let term = 3; term < 100; term++) elections.onLeader(term % 2 === 0 ? 'b' : 'c', term)
   expect(elections.last.map(({ term }) => term)).toEqual(

@@ -71,10 +71,10 @@ function Calls(): JSX.Element {
   )
 }
 
+/** Includes the badge's text, which is not among the fields. */
 function searchText({ member, about }: SlowCall): string {
-  return [member, ...Object.values(about).filter((value) => typeof value === 'string')]
-    .join(' ')
-    .toLowerCase()
+  const texts = Object.values(about).filter((value) => typeof value === 'string')
+  return [member, ...texts, 'error' in about ? t('timedOut') : ''].join(' ').toLowerCase()
 }
 
 function Table({ calls }: { readonly calls: readonly SlowCall[] }): JSX.Element {

@@ -25,7 +25,9 @@ export function KeySchemas({ name }: { readonly name: Bytes }): JSX.Element | nu
             <code>{shown(fromBase64(pattern))}</code>{' '}
             {fromBase64(pattern).endsWith('/') && <span class="quiet">{t('folderSchema')}</span>}
           </summary>
-          <pre tabIndex={0}><MaskedText text={text} /></pre>
+          <pre tabIndex={0}>
+            <MaskedText text={text} />
+          </pre>
         </details>
       ))}
       {response.more && <p class="quiet">{t('moreSchemas')}</p>}

@@ -7,13 +7,13 @@ import { containsSecret } from '../../../transfer/secret-shapes.ts'
 import type { KeyDetails } from '../../api-types.ts'
 import { shown, toText, type Bytes } from '../bytes.ts'
 import { useCommands } from '../commands.ts'
-import { followKeys } from '../follow.ts'
+import { followState } from '../follow.ts'
 import { readKey, type KeyValue } from '../key-value.ts'
 import { mayWrite } from '../own-permissions.ts'
 import { linkTo, parameter, setParameters } from '../route.ts'
 import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
-import { reveal, Secret } from '../ui/secret.tsx'
+import { isMasked, reveal, Secret } from '../ui/secret.tsx'
 import { Ago } from '../ui/time.tsx'
 import { WriteMessage } from '../ui/write-message.tsx'
 import { currentSearch, follow, newKeyLink } from './address.ts'
@@ -31,12 +31,6 @@ import { Watchers } from './watchers.tsx'
 /** `undefined` while loading, `null` if the key does not exist. */
 type Known = KeyValue | null | undefined
 
-/** The user asks for the value by editing it. An address that opens the editor does not. */
-function openEditor(name: Bytes): void {
-  setParameters({ edit: '1' })
-  reveal(name)
-}
-
 export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
   const known = useSignal<Known>(undefined)
   const error = useSignal<unknown>(undefined)
@@ -48,9 +42,16 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
   // A draft stays within reach, even if its key is gone or can no longer be read or written.
   const mayEdit = draft ? kv !== undefined || error.value !== undefined : isText && mayWrite(name)
   const isEditing = mayEdit && parameter('edit') !== undefined
-  // A secret that the user is typing must not hide the editor.
-  const opensSecret = useMemo(() => hasSecret || containsSecret(draft?.text ?? ''), [isEditing])
-  const edit = (): void => openEditor(name)
+  // This is decided as the editor opens, so that typing a secret does not hide the editor.
+  const opensSecret = useMemo(
+    () => hasSecret || containsSecret(draft?.text ?? ''),
+    [isEditing, isEditing || hasSecret],
+  )
+  const openEditor = (): void => {
+    setParameters({ edit: '1' })
+    // The user asks for the value by editing it. An address that opens the editor does not.
+    if (isMasked(name, opensSecret)) reveal(name)
+  }
   const remove = (): void => confirmDeletion(name, kv?.modRevision ?? -1)
   const leave = (): void =>
     follow(parameter('q') ? linkTo('keys', currentSearch()) : linkAbove(name))
@@ -59,7 +60,7 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
       ? []
       : [
           ...(mayEdit
-            ? [{ title: t('edit'), hint: shown(name), shortcut: 'e', run: edit }]
+            ? [{ title: t('edit'), hint: shown(name), shortcut: 'e', run: openEditor }]
             : []),
           ...(kv && mayWrite(name)
             ? [{ title: t('delete'), hint: shown(name), shortcut: 'Delete', run: remove }]
@@ -74,7 +75,7 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
         <div class="toolbar">
           <Facts kv={kv} />
           {!isEditing && mayEdit && (
-            <button type="button" class="primary" aria-keyshortcuts="e" onClick={edit}>
+            <button type="button" class="primary" aria-keyshortcuts="e" onClick={openEditor}>
               {t('edit')}
             </button>
           )}
@@ -88,11 +89,11 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
       <Problem error={error.value} />
       {isEditing ? (
         <Secret name={name} hasSecret={opensSecret}>
-<Editor name={name} current={kv} onOutdated={(current) => (known.value = current)} />
-</Secret>
+          <Editor name={name} current={kv} onOutdated={(current) => (known.value = current)} />
+        </Secret>
       ) : (
         <>
-          {draft && <DraftNotice name={name} />}
+          {draft && <DraftNotice name={name} onContinue={openEditor} />}
           {kv === undefined && error.value === undefined && <Loading />}
           {kv === null && <Missing name={name} />}
           {kv && (
@@ -114,7 +115,7 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
 function useFollowed(name: Bytes, known: Signal<Known>, error: Signal<unknown>): void {
   useEffect(
     () =>
-      followKeys(name, false, {
+      followState(name, false, {
         read: async (abort) => {
           const { revision, found } = await readKey(name, abort)
           known.value = found ?? null
@@ -131,11 +132,15 @@ function useFollowed(name: Bytes, known: Signal<Known>, error: Signal<unknown>):
   )
 }
 
-function DraftNotice({ name }: { readonly name: Bytes }): JSX.Element {
+function DraftNotice(props: {
+  readonly name: Bytes
+  readonly onContinue: () => void
+}): JSX.Element {
+  const { name, onContinue } = props
   return (
     <p class="caution actions">
       {t('hasDraft')}
-      <button type="button" onClick={() => openEditor(name)}>
+      <button type="button" onClick={onContinue}>
         {t('continueEditing')}
       </button>
       <button type="button" onClick={() => drafts.remove('edit', name)}>

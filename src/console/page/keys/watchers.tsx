@@ -64,7 +64,11 @@ function WatchRow({ watch }: { readonly watch: Watch }): JSX.Element {
       {report && report.status !== 'applied' && report.applied > 0 && (
         <span>{t('runsRevision', { revision: String(report.applied) })}</span>
       )}
-      {report?.reason && <span class="code"><MaskedText text={report.reason} /></span>}
+      {report?.reason && (
+        <span class="code">
+          <MaskedText text={report.reason} />
+        </span>
+      )}
     </li>
   )
 }

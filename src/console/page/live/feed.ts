@@ -3,7 +3,7 @@
 import { effect, signal } from '@preact/signals'
 import type { Bytes } from '../bytes.ts'
 import { serverTime } from '../cluster-state.ts'
-import { followKeys, timesOf } from '../follow.ts'
+import { followChanges, timesOf } from '../follow.ts'
 import { user } from '../session.ts'
 import { WatchPosition } from '../watch-position.ts'
 import { ChangeList, type Entry } from './change-list.ts'
@@ -54,7 +54,7 @@ export class Feed {
   follow(): () => void {
     this.#startTime = serverTime()
     this.#arrivals = []
-    return followKeys(this.#prefix, true, {
+    return followChanges(this.#prefix, {
       position: this.#position,
       onChanges: (events) => {
         this.error.value = undefined

@@ -47,12 +47,12 @@ function Member({ state, response: { memberId, leader }, memory }: MemberProps):
         {absentTime !== null && (
           <Time time={absentTime} text={t('since', { time: clockText(absentTime, now.peek()) })} />
         )}
-        {lag !== null && (
+        {lag !== null && (isReachable || lag > 0) && (
           <span class={isLagging ? 'doubt' : undefined}>
             {lag === 0 ? t('upToDate') : t('behind', { count: lag })}
           </span>
         )}
-        {state.trend !== undefined && <span class="doubt">{t(state.trend)}</span>}
+        {isReachable && state.trend !== undefined && <span class="doubt">{t(state.trend)}</span>}
         {isReachable && roundTripMs !== null && (
           <span class="quiet">{t('roundTrip', { duration: durationText(roundTripMs) })}</span>
         )}

@@ -8,71 +8,97 @@ import { dateText, elapsedText } from '../time-text.ts'
 import { MaskedText } from '../ui/secret.tsx'
 import { Ago } from '../ui/time.tsx'
 import { maySwitch, RotationSwitch } from './rotation-switch.tsx'
-import { tagsOf } from './tags.ts'
+import { hasTags, tagsOf } from './tags.ts'
 import { t } from './texts.ts'
 
 interface ServiceListProps {
   readonly response: ServicesResponse
   readonly isCopy: boolean
-  readonly isFiltered: boolean
+  /** Selects the rows. The counts are always those of the whole service. */
+  readonly filter: string
   readonly isLast: (instance: ServiceState) => boolean
 }
 
-type Service = Record<'passing' | 'failing' | 'disabled', ServiceState[]>
+type Service = Record<'failing' | 'unfindable' | 'disabled' | 'passing', ServiceState[]>
 
-/**
- * Services with failing or disabled instances come first, and start open. A filter opens all that
- * match.
- */
-export function ServiceList({
-  response,
-  isCopy,
-  isFiltered,
-  isLast,
-}: ServiceListProps): JSX.Element {
-  const services = new Map<string, Service>()
-  const lists = [
-    ['failing', response.failing],
-    ['disabled', response.disabled ?? []],
-    ['passing', response.instances],
-  ] as const
-  for (const [state, instances] of lists) {
-    for (const instance of instances) {
-      const service = services.get(instance.service) ?? { passing: [], failing: [], disabled: [] }
-      service[state].push(instance)
-      services.set(instance.service, service)
-    }
-  }
-  if (services.size === 0)
-    return <p class="empty quiet">{t(isFiltered ? 'noTagged' : 'noServices')}</p>
+/** Services with problems come first, and start open. A filter opens all that match. */
+export function ServiceList({ response, isCopy, filter, isLast }: ServiceListProps): JSX.Element {
+  const services = servicesIn(response)
+  const listed = [...services].flatMap(([name, service]) => {
+    const all = Object.values(service).flat()
+    const rows = all.filter((instance) => hasTags(instance, filter))
+    return rows.length === 0 ? [] : [{ name, service, count: all.length, rows }]
+  })
+  if (listed.length === 0)
+    return <p class="empty quiet">{t(filter === '' ? 'noServices' : 'noTagged')}</p>
   return (
     <div class="service-list">
-      {[...services].map(([name, { passing, failing, disabled }]) => (
+      {listed.map(({ name, service, count, rows }) => (
         <details
           key={name}
-          open={isFiltered || failing.length + disabled.length > 0 || services.size === 1}
+          open={filter !== '' || service.passing.length < count || services.size === 1}
         >
           <summary>
-            <span class="code">{name}</span>{' '}
-            <span class={passing.length > 0 ? 'badge good' : 'badge bad'}>
-              {t('passingCount', { count: passing.length })}
-            </span>{' '}
-            {failing.length > 0 && (
-              <span class="badge bad">{t('failingCount', { count: failing.length })}</span>
-            )}
-            {failing.length > 0 && disabled.length > 0 && ' '}
-            {disabled.length > 0 && (
-              <span class="badge warn">{t('disabledCount', { count: disabled.length })}</span>
+            <span class="code">{name}</span>
+            <Counts service={service} hidesChecks={response.hidesChecks === true} />
+            {rows.length < count && (
+              <span class="quiet"> {t('matchCount', { matches: rows.length, count })}</span>
             )}
           </summary>
           <Instances
-            instances={[...failing, ...disabled, ...passing]}
+            instances={rows}
             isLast={isCopy ? undefined : isLast}
             since={isCopy ? 'copiedSince' : 'listedSince'}
           />
         </details>
       ))}
     </div>
+  )
+}
+
+function servicesIn(response: ServicesResponse): Map<string, Service> {
+  const services = new Map<string, Service>()
+  const lists = [
+    ['failing', response.failing],
+    ['unfindable', response.instances.filter(({ notInDns }) => notInDns)],
+    ['disabled', response.disabled ?? []],
+    ['passing', response.instances.filter(({ notInDns }) => !notInDns)],
+  ] as const
+  for (const [state, instances] of lists) {
+    for (const instance of instances) {
+      const empty = { failing: [], unfindable: [], disabled: [], passing: [] }
+      const service: Service = services.get(instance.service) ?? empty
+      service[state].push(instance)
+      services.set(instance.service, service)
+    }
+  }
+  return services
+}
+
+interface CountsProps {
+  readonly service: Service
+  readonly hidesChecks: boolean
+}
+
+/** Without the check results, failing instances are unknown, so no count is green. */
+function Counts({ service, hidesChecks }: CountsProps): JSX.Element {
+  const badge = (state: keyof Service, tone: string): JSX.Element => {
+    const text = state === 'passing' && hidesChecks ? 'listedCount' : (`${state}Count` as const)
+    return (
+      <>
+        {' '}
+        <span class={`badge ${tone}`}>{t(text, { count: service[state].length })}</span>
+      </>
+    )
+  }
+  const { passing, failing, unfindable, disabled } = service
+  return (
+    <>
+      {badge('passing', passing.length === 0 ? 'bad' : hidesChecks ? 'plain' : 'good')}
+      {failing.length > 0 && badge('failing', 'bad')}
+      {unfindable.length > 0 && badge('unfindable', 'warn')}
+      {disabled.length > 0 && badge('disabled', 'warn')}
+    </>
   )
 }
 
@@ -88,9 +114,9 @@ export function Instances({ instances, since, isLast }: InstancesProps): JSX.Ele
   // Copied instances have no lease, and have a check result only if those are copied too.
   const isCopy = since === 'copiedSince'
   const hasState = isCopy
-    ? instances.some(({ check, disabled }) => check ?? disabled)
+    ? instances.some(({ check, disabled, notInDns }) => check ?? disabled ?? notInDns)
     : since !== 'removedAt'
-  const hasTags = instances.some(({ tags, meta }) => tags ?? meta)
+  const isTagged = instances.some(({ tags, meta }) => tags ?? meta)
   const hasSwitches = isLast !== undefined && instances.some(maySwitch)
   return (
     <table class="cards services">
@@ -99,7 +125,7 @@ export function Instances({ instances, since, isLast }: InstancesProps): JSX.Ele
           {since === 'removedAt' && <th>{t('service')}</th>}
           <th>{t('instance')}</th>
           <th>{t('address')}</th>
-          {hasTags && <th>{t('tags')}</th>}
+          {isTagged && <th>{t('tags')}</th>}
           <th>{t(since)}</th>
           {hasState && <th>{t('state')}</th>}
           {hasSwitches && <th>{t('enabled')}</th>}
@@ -115,11 +141,11 @@ export function Instances({ instances, since, isLast }: InstancesProps): JSX.Ele
               </a>
             </td>
             <td class="code">{addressOf(instance)}</td>
-            {hasTags && (
+            {isTagged && (
               <td class="wide tags">
                 {tagsOf(instance).map((text, at) => (
                   <span key={at} class="badge plain">
-<MaskedText text={text} />
+                    <MaskedText text={text} />
                   </span>
                 ))}
               </td>
@@ -130,6 +156,11 @@ export function Instances({ instances, since, isLast }: InstancesProps): JSX.Ele
             {hasState && (
               <td class="wide">
                 {instance.disabled && <Mark {...instance.disabled} />}
+                {instance.notInDns && (
+                  <div class="mark">
+                    <span class="badge warn">{t('notInDns')}</span> {t('notInDnsHelp')}
+                  </div>
+                )}
                 {(!isCopy || instance.check) && <State instance={instance} />}
               </td>
             )}
@@ -153,8 +184,8 @@ function Mark({ by, reason, until = '' }: NonNullable<ServiceState['disabled']>)
       <span class="badge warn">{t('isDisabled')}</span>{' '}
       {endMs > 0 && `${t('disabledUntil', { time: dateText(endMs) })} `}
       {by && t('disabledBy', { by })}
-{by && reason && ': '}
-<MaskedText text={reason} />
+      {by && reason && ': '}
+      <MaskedText text={reason} />
     </div>
   )
 }
@@ -170,7 +201,9 @@ function State({ instance }: { readonly instance: ServiceState }): JSX.Element {
         <span class={`badge ${isPassing ? 'good' : 'bad'}`}>
           {t(isPassing ? 'passes' : 'fails')}
         </span>{' '}
-        <span class="quiet"><MaskedText text={check.output} /></span>
+        <span class="quiet">
+          <MaskedText text={check.output} />
+        </span>
       </span>
     )
   }

@@ -4,21 +4,27 @@ import { computed, useSignal, type ReadonlySignal, type Signal } from '@preact/s
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { ServicesResponse, ServicesRequest, ServiceState } from '../../api-types.ts'
-import { fromText, shown, toBase64, type Bytes } from '../bytes.ts'
+import { fromText, NO_BYTES, shown, toBase64, type Bytes } from '../bytes.ts'
 import { now } from '../cluster-state.ts'
-import { followKeys } from '../follow.ts'
+import { followState } from '../follow.ts'
 import type { Polled } from '../polled.ts'
-import { mayReadPrefix } from '../own-permissions.ts'
+import { mayReadPrefix, readablePrefixes } from '../own-permissions.ts'
 import { elapsedText } from '../time-text.ts'
 import { Page } from '../ui/page.tsx'
 import { PollStatus } from '../ui/poll-status.tsx'
 import { goTo, route, setParameters } from '../route.ts'
 import { ask } from '../server.ts'
 import { Instances, ServiceList } from './service-list.tsx'
-import { filtered } from './tags.ts'
+import { hasTags } from './tags.ts'
 import { t } from './texts.ts'
 
 type Datacenter = ServicesResponse['datacenters'][number]
+
+/** The folder that the page reads and watches, and the labels to find in it. */
+interface Scope {
+  readonly folder: Bytes
+  readonly labels: Bytes
+}
 
 /** An import reports its progress every ten seconds. */
 const BEHIND_SECONDS = 30
@@ -32,7 +38,8 @@ export function ServicesPage(): JSX.Element {
   const domain = parameters.get('domain') ?? ''
   const datacenter = parameters.get('dc') ?? ''
   const tag = parameters.get('tag') ?? undefined
-  const folder = folderOf(domain, datacenter)
+  const scope = scopeOf(domain, datacenter)
+  const { folder, labels } = scope
   const datacenters = useSignal<ServicesResponse['datacenters']>([])
   return (
     <Page title={t('services')}>
@@ -40,6 +47,7 @@ export function ServicesPage(): JSX.Element {
         <label>
           {t('domain')}
           <input
+            key={domain}
             defaultValue={domain}
             spellcheck={false}
             autocomplete="off"
@@ -77,8 +85,8 @@ export function ServicesPage(): JSX.Element {
       <Copy of={datacenters.value.find(({ name }) => name === datacenter)} />
       {mayReadPrefix(folder) ? (
         <Services
-          key={folder}
-          folder={folder}
+          key={`${folder} ${labels}`}
+          scope={scope}
           filter={tag?.trim() ?? ''}
           isCopy={datacenter !== ''}
           datacenters={datacenters}
@@ -105,14 +113,14 @@ function Copy({ of: copy }: { readonly of: Datacenter | undefined }): JSX.Elemen
 }
 
 interface ServicesProps {
-  readonly folder: Bytes
+  readonly scope: Scope
   readonly filter: string
   readonly isCopy: boolean
   readonly datacenters: Signal<ServicesResponse['datacenters']>
 }
 
-function Services({ folder, filter, isCopy, datacenters }: ServicesProps): JSX.Element {
-  const latest = useServices(folder)
+function Services({ scope, filter, isCopy, datacenters }: ServicesProps): JSX.Element {
+  const latest = useServices(scope)
   const polled = latest.value
   const { response } = polled
   useEffect(() => {
@@ -123,17 +131,13 @@ function Services({ folder, filter, isCopy, datacenters }: ServicesProps): JSX.E
     const healthy = latest.value.response?.instances.filter((one) => one.service === service)
     return healthy?.length === 1 && healthy[0]?.key === key
   }
-  const matching = response && filtered(response, filter)
+  const removed = response?.removed.filter((instance) => hasTags(instance, filter)) ?? []
   return (
     <>
       <PollStatus of={polled} />
-      {matching && (
-        <ServiceList
-          response={matching}
-          isCopy={isCopy}
-          isFiltered={filter !== ''}
-          isLast={isLast}
-        />
+      {response?.hidesChecks && <p class="scope">{t('checksHidden')}</p>}
+      {response && (
+        <ServiceList response={response} isCopy={isCopy} filter={filter} isLast={isLast} />
       )}
       {response?.more === true && (
         <p class="quiet">
@@ -142,10 +146,10 @@ function Services({ folder, filter, isCopy, datacenters }: ServicesProps): JSX.E
           })}
         </p>
       )}
-      {matching !== undefined && matching.removed.length > 0 && (
+      {removed.length > 0 && (
         <section>
           <h2>{t('removedServices')}</h2>
-          <Instances instances={matching.removed} since="removedAt" />
+          <Instances instances={removed} since="removedAt" />
         </section>
       )}
     </>
@@ -153,22 +157,27 @@ function Services({ folder, filter, isCopy, datacenters }: ServicesProps): JSX.E
 }
 
 /** Loads the services, and reloads them after each change. */
-function useServices(folder: Bytes): ReadonlySignal<Polled<ServicesResponse>> {
+function useServices({ folder, labels }: Scope): ReadonlySignal<Polled<ServicesResponse>> {
   const state = useSignal<Polled<ServicesResponse>>({ response: undefined, error: undefined })
   const read = async (abort: AbortSignal): Promise<number> => {
-    const request: ServicesRequest = { prefix: toBase64(folder) }
+    const request: ServicesRequest = { prefix: toBase64(folder), labels: toBase64(labels) }
     const response = await ask<ServicesResponse>('api/services', request, abort)
     state.value = { response, error: undefined }
     return response.revision
   }
   const onError = (error: unknown): void => void (state.value = { ...state.value, error })
-  useEffect(() => followKeys(folder, true, { read, onError }), [period.value])
+  useEffect(() => followState(folder, true, { read, onError }), [period.value])
   return state
 }
 
-/** Returns a domain's key prefix: `/skydns/local/skydns/` for `skydns.local`. */
-function folderOf(domain: string, datacenter: string): Bytes {
-  const labels = domain.toLowerCase().split('.').reverse()
-  const root = datacenter === '' ? '/skydns' : `quorate/services/${datacenter}`
-  return fromText([root, ...labels.filter((label) => label !== ''), ''].join('/'))
+/** A whole domain is a folder: `/skydns/local/skydns/` for `skydns.local`. `web` may be in any. */
+function scopeOf(domain: string, datacenter: string): Scope {
+  const names = domain.toLowerCase().split('.').filter(Boolean).reverse()
+  const labels = fromText([...names, ''].join('/'))
+  const root = fromText(datacenter === '' ? '/skydns/' : `quorate/services/${datacenter}/`)
+  if (mayReadPrefix(root)) return { folder: root, labels }
+  const whole = (root + labels) as Bytes
+  const own = readablePrefixes.value.find((one) => one.startsWith(root) && one.endsWith('/'))
+  const isWhole = own === undefined || mayReadPrefix(whole) || own.startsWith(whole)
+  return isWhole ? { folder: whole, labels: NO_BYTES } : { folder: own, labels }
 }

@@ -1,6 +1,6 @@
 /** Formats the tags and metadata of instances, and filters by them. */
 
-import type { ServicesResponse, ServiceState } from '../../api-types.ts'
+import type { ServiceState } from '../../api-types.ts'
 import { fromText, shown } from '../bytes.ts'
 
 /** Returns the tags, and then the metadata as `key=value`, with invisible characters escaped. */
@@ -9,18 +9,11 @@ export function tagsOf({ tags = [], meta = {} }: ServiceState): string[] {
   return [...tags, ...pairs].map((text) => shown(fromText(text)))
 }
 
-/** Keeps the instances whose tags contain every word of the filter, in any case. */
-export function filtered(response: ServicesResponse, filter: string): ServicesResponse {
-  const words = filter.toLowerCase().split(/\s+/)
-  const isWanted = (instance: ServiceState): boolean => {
-    const text = tagsOf(instance).join(' ').toLowerCase()
-    return words.every((word) => text.includes(word))
-  }
-  return {
-    ...response,
-    instances: response.instances.filter(isWanted),
-    failing: response.failing.filter(isWanted),
-    disabled: response.disabled?.filter(isWanted),
-    removed: response.removed.filter(isWanted),
-  }
+/** Whether the instance's tags contain every word of the filter, in any case. */
+export function hasTags(instance: ServiceState, filter: string): boolean {
+  const text = tagsOf(instance).join(' ').toLowerCase()
+  return filter
+    .toLowerCase()
+    .split(/\s+/)
+    .every((word) => text.includes(word))
 }

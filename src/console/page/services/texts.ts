@@ -27,6 +27,18 @@ export const t = translator({
   copiedSince: ['Copied', '复制时间'],
   passingCount: ['{count} passing', '{count} 个正常'],
   failingCount: ['{count} failing, not in DNS', '{count} 个未通过，不在 DNS 中'],
+  listedCount: ['{count} in DNS', '{count} 个在 DNS 中'],
+  unfindableCount: ['{count} that DNS cannot find', '{count} 个无法通过 DNS 找到'],
+  matchCount: ['{matches} of {count} shown', '显示 {count} 个中的 {matches} 个'],
+  notInDns: ['not in DNS', '不在 DNS 中'],
+  notInDnsHelp: [
+    'The folders of its key may have only a-z, 0-9, - and _.',
+    '其键的各级文件夹名只能包含 a-z、0-9、- 和 _。',
+  ],
+  checksHidden: [
+    'Your roles do not let you read the health checks, so failing instances are missing here.',
+    '您的角色不允许读取健康检查结果，因此这里不显示未通过检查的实例。',
+  ],
   disabledCount: ['{count} disabled', '{count} 个已停用'],
   isDisabled: ['disabled', '已停用'],
   disabledBy: ['by {by}', '操作者 {by}'],

@@ -48,7 +48,9 @@ export function SchemaProblems({
   return (
     <div class="problem" role="alert">
       {problems.slice(0, SHOWN).map((problem) => (
-        <p key={problem}><MaskedText text={problem} /></p>
+        <p key={problem}>
+          <MaskedText text={problem} />
+        </p>
       ))}
       {problems.length > SHOWN && <p>{t('andMore', { count: problems.length - SHOWN })}</p>}
     </div>

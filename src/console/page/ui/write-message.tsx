@@ -27,5 +27,9 @@ export function WriteMessage({
 }: {
   readonly text: string | undefined
 }): JSX.Element | null {
-  return text === '' ? null : <bdi class="write-message"><MaskedText text={text} /></bdi>
+  return text === '' ? null : (
+    <bdi class="write-message">
+      <MaskedText text={text} />
+    </bdi>
+  )
 }

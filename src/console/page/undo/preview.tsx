@@ -146,7 +146,11 @@ function Row({ target, sample, isOpen }: RowProps & { readonly isOpen: boolean }
         </summary>
         {wasOpened.value && <Values target={target} sample={sample} />}
       </details>
-      {sample.problem && <p class="quiet"><MaskedText text={sample.problem} /></p>}
+      {sample.problem && (
+        <p class="quiet">
+          <MaskedText text={sample.problem} />
+        </p>
+      )}
     </li>
   )
 }
