@@ -177,13 +177,13 @@ describe.skipIf(isMissing(chromium))(suiteName('views that follow changes', chro
     await openLive('/flood/')
     await person.field('Filter').fill('needle')
     await whileHidden(async () => {
-      await client.putAll(keys('/flood/', REPLAY_MAX + 100))
-      for (let round = 0; round < 30; round++) {
+      await client.putAll(keys('/flood/', REPLAY_MAX + 5000))
+      for (let round = 0; round < 22; round++) {
         await Promise.all(keys('/flood/', 50).map(([key, value]) => client.put(key, value)))
       }
       await client.put('/flood/end', 'needle')
     })
     await expect.poll(values).toEqual(['needle'])
-    expect(await lines().last().textContent()).toMatch(/^Changes (were skipped|are missing) here/)
+    expect(await lines().last().textContent()).toMatch(/^Changes were skipped here/)
   })
 })

@@ -103,9 +103,11 @@ describe.skipIf(isMissing(chromium))(suiteName('secrets in the console', chromiu
     await bed.cleanUp()
   })
 
-  /** Loads the page again, so that nothing of the previous view can pass for this one. */
+  /** Leaves the previous view first, so that nothing of it can pass for this one. */
   async function visit(hash: string): Promise<void> {
-    await person.page.goto('about:blank')
+    if (await person.page.getByRole('dialog').isVisible()) await person.page.goto('about:blank')
+    await person.goTo('#raft')
+    await person.sees('Elections')
     await person.goTo(hash)
   }
   const dialogShows = (text: string): Promise<void> =>

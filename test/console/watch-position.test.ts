@@ -63,15 +63,15 @@ test('a progress report moves the position, and the start of a resumed watch doe
 
 test('a watch skips ahead only if it is still far behind after many events', () => {
   const position = new WatchPosition()
-  const update = (count: number, revision: number): WatchUpdate => {
+  const update = (count: number): WatchUpdate => {
     const events = Array.from(
       { length: count },
       () => ({ now: { modRevision: FIRST } }) as KeyEvent,
     )
-    return { revision, events, isStart: false, isPart: true }
+    return { revision: FIRST, events, isStart: false, isPart: true }
   }
-  expect(position.skipIfLost(update(2 * REPLAY_MAX, FIRST))).toBeUndefined()
-  expect(position.skipIfLost(update(REPLAY_MAX, 90_000))).toBeUndefined()
-  expect(position.skipIfLost(update(1, 90_000))).toBe('skipped')
+  expect(position.skipIfLost(update(2 * REPLAY_MAX), FIRST)).toBeUndefined()
+  expect(position.skipIfLost(update(REPLAY_MAX), 90_000)).toBeUndefined()
+  expect(position.skipIfLost(update(1), 90_000)).toBe('skipped')
   expect(position.resume()).toBe(89_000)
 })

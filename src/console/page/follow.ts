@@ -6,7 +6,7 @@
 import { computed } from '@preact/signals'
 import type { TimesResponse } from '../api-types.ts'
 import type { Bytes } from './bytes.ts'
-import { silentSince } from './cluster-state.ts'
+import { member, silentSince } from './cluster-state.ts'
 import { CompactedError, watchKeys, type KeyEvent } from './key-value.ts'
 import { ask } from './server.ts'
 import type { Gap, WatchPosition } from './watch-position.ts'
@@ -123,7 +123,7 @@ async function watchChanges(
   try {
     for await (const update of watchKeys(prefix, true, position.resume(), abort)) {
       abort.throwIfAborted()
-      const gap = position.skipIfLost(update)
+      const gap = position.skipIfLost(update, member.peek()?.revision)
       if (gap !== undefined) return onGap(gap)
       const events = position.take(update)
       onChanges(events.map((event) => ({ ...event, isLate: position.isPast(event) })))

@@ -43,7 +43,7 @@ interface WatchMessage {
 }
 
 export interface WatchUpdate {
-  /** The server's revision at the time of the message. */
+  /** The revision of the events or, if there are none, of the server. */
   readonly revision: number
   readonly events: readonly KeyEvent[]
   /** This is the first message of a watch. */

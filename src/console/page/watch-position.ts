@@ -35,14 +35,17 @@ export class WatchPosition {
     this.#seen = 0
   }
 
-  /** Moves on and returns a gap if the watch that sent this update is not worth continuing. */
-  skipIfLost({ isStart, revision, events }: WatchUpdate): Gap | undefined {
+  /**
+   * Moves on and returns a gap if the watch that sent this update is not worth continuing.
+   * `newest` is the store's revision, which a message with events does not report.
+   */
+  skipIfLost({ isStart, revision, events }: WatchUpdate, newest = 0): Gap | undefined {
     // The server lacks revisions that were seen, as after the loss of its data.
     if (isStart && revision + 1 < this.#revision) {
       this.skipTo(revision + 1)
       return 'compacted'
     }
-    const tail = revision - TAIL_REVISIONS
+    const tail = Math.max(newest, this.#present) - TAIL_REVISIONS
     const isBehind = (events.at(-1)?.now.modRevision ?? tail) < tail
     this.#replayed = isBehind ? this.#replayed + events.length : 0
     if (this.#replayed <= REPLAY_MAX) return undefined
@@ -59,7 +62,7 @@ export class WatchPosition {
   take({ isStart, isPart, revision, events }: WatchUpdate): KeyEvent[] {
     if (isStart) this.#present = revision
     // Any later message without events reports that the watch is up to date.
-    const isProgress = !isStart && events.length === 0 && revision >= this.#revision
+    const isProgress = !isStart && !isPart && events.length === 0 && revision >= this.#revision
     if (this.#revision === 0 || isProgress) this.#enter(revision + 1)
     const unseen = events.filter(({ now }) => this.#isNew(now.modRevision))
     if (events.length > 0 && !isPart) this.#enter(this.#revision + 1)

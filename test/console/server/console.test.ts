@@ -56,7 +56,7 @@ describe.each([1, 2, 100])('in pages of %i', (limit) => {
 
 test.each([
   [{ text: 'B/' }, ['/a/b/1', '/a/b/2']],
-  [{ text: 'é' }, []],
+  [{ text: 'é' }, ['É']],
   [{ text: 'É' }, ['É']],
   [{ text: 'value of /C', inValues: true }, ['/c']],
   [{ text: '1', prefix: base64('/a/b') }, ['/a/b/1']],

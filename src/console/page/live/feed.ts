@@ -11,6 +11,8 @@ import { ChangeList, type Entry } from './change-list.ts'
 const FEEDS_MAX = 3
 /** The page is drawn at most this often, however fast the changes arrive. */
 const DRAW_MS = 250
+/** Each new line adds this much to the wait, so that drawing leaves time for the user's input. */
+const LINE_MS = 1
 const RATE_MS = 5000
 
 /** The most recently used comes last. */
@@ -95,8 +97,10 @@ export class Feed {
       const { entries } = this.list
       // If this fails, the changes appear without times, and the next draw asks again.
       await this.#addTimes(entries).catch(() => undefined)
+      const lastId = this.entries.peek()[0]?.id ?? 0
+      const waitMs = DRAW_MS + LINE_MS * entries.filter(({ id }) => id > lastId).length
       this.entries.value = entries
-      await new Promise((resolve) => setTimeout(resolve, DRAW_MS))
+      await new Promise((resolve) => setTimeout(resolve, waitMs))
     }
     this.#isDrawing = false
   }
