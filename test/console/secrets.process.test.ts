@@ -1,6 +1,7 @@
 /** Plants secrets wherever a client can store one, and looks for them on every page and dialog. */
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { MASK } from '../../src/transfer/secret-names.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
 import { findChromium, isMissing, suiteName } from '../support/programs/programs.ts'
 import { base64, JsonClient } from './json-client.ts'
@@ -27,7 +28,7 @@ const VIEWS = [
   ['#keys?q=/', '/skydns/'],
   ...['password', 'url', 'long'].flatMap((name) => [
     [`#keys?key=/app/${name}`, 'version 2'],
-    [`#keys?key=/app/${name}&edit=1`, 'version 2'],
+    [`#keys?key=/app/${name}&edit=1`, MASK],
     [`#history?key=/app/${name}`, 'Back to this value'],
   ]),
   ['#keys?key=/app/plain', 'examples'],
