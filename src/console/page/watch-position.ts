@@ -1,4 +1,4 @@
-/** How far a follower has come in its watch, so that a new watch neither skips nor repeats a change. */
+/** How far a follower has come, so that a new watch neither skips nor repeats a change. */
 
 import type { KeyEvent, WatchUpdate } from './key-value.ts'
 

@@ -14,7 +14,7 @@ import { t } from './texts.ts'
  */
 const OVERDUE_SHARE = 0.5
 
-/** Returns the best name: the key's value unless it is secret, the client's address, or the lease. */
+/** Returns the key's value unless it is secret, or else the client's address or the lease's ID. */
 export function nameOf({ key, value, hasSecret, lease, leaseState }: LockPlace): string {
   const text = toText(fromBase64(value))?.trim()
   if (text && !isMasked(fromBase64(key), hasSecret)) return text
