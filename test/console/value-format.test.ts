@@ -5,7 +5,12 @@ import { expect, test } from 'vitest'
 import { fromText } from '../../src/console/page/bytes.ts'
 import { syntaxProblem } from '../../src/console/page/keys/syntax.ts'
 import * as yaml from '../../src/console/page/keys/yaml-text.ts'
-import { fromEditor, mergedValue, toEditor } from '../../src/console/page/value-format.ts'
+import {
+  comparable,
+  fromEditor,
+  mergedValue,
+  toEditor,
+} from '../../src/console/page/value-format.ts'
 
 function edited(value: string, change: (text: string) => string): string {
   const before = fromText(value)
@@ -54,6 +59,28 @@ test.each([
   expect(edited(before, (old) => old.replace(/(a=)?1/, typed))).toBe(after)
 })
 
+test.each(['${N}', '${N:-5}', '{{ n }}', '$N', 'two words'])(
+  'one-line JSON stays on its line if a number becomes %s',
+  (typed) => {
+    const before = '{"a":1,"b":[2, 3]}'
+    expect(edited(before, (old) => old.replace('1', typed))).toBe(before.replace('1', typed))
+  },
+)
+
+test.each(['a: 1\nb: [2]', '{\n// why\n"a": 1\n}', '{\n"a": "1\n}'])(
+  'one-line JSON that becomes %j is saved as it was typed',
+  (typed) => expect(edited('{"a":1}', () => typed)).toBe(typed),
+)
+
+test.each([
+  ['{"a":1}', '{"a":2}', '{\n  "a": 1\n}'],
+  ['{"a":1}', '{"a":${N}}', '{"a":1}'],
+  ['{"a":1}', '{\n  "a": 2\n}', '{"a":1}'],
+  ['{"a":1}', '{"a": 1}', '{"a":1}'],
+])('a diff of %j and %j shows the first as %j', (value, other, text) => {
+  expect(comparable(fromText(value), fromText(other))).toBe(text)
+})
+
 test('a line that was typed in place is saved as it is', () => {
   expect(edited('{"a":1}', () => '{"a": 2}')).toBe('{"a": 2}')
 })
@@ -64,6 +91,15 @@ test.each([
   ['the same change and another', 'a\nb\nc', 'A\nb\nc', 'A\nb\nC', 'A\nb\nC'],
   ['fields of one-line JSON', '{"a":1,"b":1}', '{"a":2,"b":1}', '{"a":1,"b":3}', '{"a":2,"b":3}'],
   ['CRLF lines', 'a\r\nb\r\n', 'A\r\nb\r\n', 'a\r\nB\r\n', 'A\r\nB\r\n'],
+  ['a field added twice', '{"a":1,"b":1}', '{"t":1,"a":1,"b":1}', '{"a":1,"t":2,"b":1}', undefined],
+  [
+    'one name in two objects',
+    '[{"a":1},{"b":1}]',
+    '[{"t":1,"a":1},{"b":1}]',
+    '[{"a":1},{"t":2,"b":1}]',
+    '[{"t":1,"a":1},{"t":2,"b":1}]',
+  ],
+  ['a variable added twice', 'A=1\n', 'T=1\nA=1\n', 'A=1\nT=2\n', undefined],
   ['one line changed twice', 'a\nb', 'a\nmine', 'a\ntheirs', undefined],
   ['a change of a deleted line', 'a\nb\nc', 'a\nB\nc', 'a', undefined],
   ['two additions in one place', 'a\nb', 'a\n1\nb', 'a\n2\nb', undefined],

@@ -7,7 +7,7 @@ import { containsSecret } from '../../transfer/secret-shapes.ts'
 import { hexDump, NO_BYTES, toText, type Bytes } from './bytes.ts'
 import { t } from './history/texts.ts'
 import { isMasked, RevealButton, Secret } from './ui/secret.tsx'
-import { editable } from './value-format.ts'
+import { comparable } from './value-format.ts'
 
 /** A browser renders this many lines without a noticeable delay. */
 const SHOWN_MAX = 2000
@@ -69,6 +69,6 @@ function Difference({
 
 /** Returns text if both values are text, and a hex dump otherwise. */
 function readable(value = NO_BYTES, other = NO_BYTES): string {
-  const text = editable(value)
-  return text === undefined || editable(other) === undefined ? hexDump(value) : text
+  const text = comparable(value, other)
+  return text === undefined || toText(other) === undefined ? hexDump(value) : text
 }
