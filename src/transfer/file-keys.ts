@@ -23,6 +23,11 @@ export interface FileReadOptions {
   readonly lockKeys?: 'skip' | 'write' | undefined
 }
 
+export interface FileWriteOptions {
+  /** Writes the value `{}` as text. As an empty map, it is lost if other keys fill that map. */
+  readonly isVerbatim?: boolean
+}
+
 export interface FileEntry {
   readonly key: Bytes
   readonly value: Bytes
@@ -40,6 +45,8 @@ export class FileError extends Error {
 export class FileKeys {
   /** The keys are full names, as in a dump of another store, and not names below a folder. */
   isAbsolute = false
+  /** The file spells out each value as it is stored, so none stands for a list or an empty map. */
+  isVerbatim = false
   /** The keys that are left out because they belong to a lease. */
   readonly leased: Bytes[] = []
   /** The part of `leased` that only looks so, and may be data. */

@@ -14,6 +14,7 @@ import {
   type FileEntry,
   type FileKeys,
   type FileReadOptions,
+  type FileWriteOptions,
 } from './file-keys.ts'
 import { textOfFile } from './file-text.ts'
 import { readJson } from './json-format.ts'
@@ -52,8 +53,9 @@ export function readKeys(
 export function writeKeys(
   entries: readonly FileEntry[],
   format: FileFormat,
+  options: FileWriteOptions = {},
 ): Uint8Array<ArrayBuffer> {
-  const file = new TextEncoder().encode(FORMATS[format].write(entries))
+  const file = new TextEncoder().encode(FORMATS[format].write(entries, options))
   const read = new Map(readKeys(file, format).entries.map(({ key, value }) => [key, value]))
   // `nested` drops an empty map that other keys have filled.
   const lost = entries.find(({ key, value }) => (read.get(key) ?? EMPTY_MAP) !== value)
@@ -70,6 +72,8 @@ export interface PlacedKeys {
   readonly doubtful: number
   /** The number of the file's keys that are outside `source`. */
   readonly outside: number
+  /** See `FileKeys`. */
+  readonly isVerbatim?: boolean
   /** Whether a key is below a list that is stored item by item, and so is replaced with it. */
   readonly isInList?: (key: Bytes) => boolean
 }
@@ -100,7 +104,22 @@ export function placeKeys(file: FileKeys, folder: Bytes, source?: Bytes): Placed
     skipped: new Set(inside(file.leased)),
     doubtful: inside(file.doubtful).length,
     outside: file.entries.length - entries.length,
+    isVerbatim: file.isVerbatim,
   }
+}
+
+/**
+ * Guesses the folder that a file with full names was made from: `folder` if that holds all its
+ * keys, and otherwise the deepest one that does. Returns undefined for any other file.
+ */
+export function folderOfFile(file: FileKeys, folder: Bytes): Bytes | undefined {
+  if (!file.isAbsolute) return undefined
+  if (placeKeys(file, folder, folder).outside === 0) return folder
+  let shared: string = file.entries[0]?.key ?? ''
+  for (const { key } of file.entries) {
+    while (!key.startsWith(shared)) shared = shared.slice(0, -1)
+  }
+  return shared.slice(0, shared.lastIndexOf('/') + 1) as Bytes
 }
 
 export class OutsideError extends FileError {

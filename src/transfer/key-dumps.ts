@@ -41,7 +41,8 @@ export function keysOfDump(root: Tree, options: FileReadOptions): FileKeys | und
   const keys = new FileKeys()
   keys.isAbsolute = true
   if (root.type === 'list') {
-    if (options.listValues === undefined) checkNotEncoded(root.items)
+    keys.isVerbatim = root.items.every((item) => isUnleased(fieldsOf(item)))
+    if (options.listValues === undefined && !keys.isVerbatim) checkNotEncoded(root.items)
     for (const item of root.items) addListed(keys, item, options)
     return keys
   }
@@ -108,10 +109,14 @@ function consoleItem(field: Fields, line: number): ListedKey {
   const value = isBinary
     ? binaryOf(stringOf(field, 'base64', line), line)
     : stringOf(field, 'value', line)
-  const leased = field('leased')
-  const isUnleased = leased?.type === 'scalar' && leased.value === 'false'
-  if (isUnleased || !LOCK_KEY.test(key)) return { key, value, lock: 'no' }
+  if (isUnleased(field) || !LOCK_KEY.test(key)) return { key, value, lock: 'no' }
   return { key, value, lock: value === '' && HEX_ENDING.test(key) ? 'yes' : 'maybe' }
+}
+
+/** The console marks each item so. Nothing is guessed about such an item. */
+function isUnleased(field: Fields): boolean {
+  const leased = field('leased')
+  return leased?.type === 'scalar' && leased.value === 'false'
 }
 
 function fieldsOf(node: Tree | undefined): Fields {

@@ -17,7 +17,7 @@ const TRAEFIK_KEY =
 /** Without a layout, it throws if the keys may be meant for Traefik, which would misread them. */
 export function inLayout(placed: PlacedKeys, layout?: Layout): PlacedKeys {
   if (layout === 'traefik') return forTraefik(placed)
-  const unclear = layout === undefined && placed.entries.find(isMisread)
+  const unclear = layout === undefined && !placed.isVerbatim && placed.entries.find(isMisread)
   if (!unclear) return placed
   throw new FileError(
     `Traefik would misread ${nameOf(unclear.key)}; use "quorate apply" with --layout traefik, or with --layout json if the keys are for another program`,

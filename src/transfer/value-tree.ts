@@ -83,14 +83,18 @@ export class TreeWalk {
 
   keysOf(root: ValueBranch | undefined): FileKeys {
     const keys = new FileKeys()
+    keys.isVerbatim = true
     const visit = (map: ValueBranch, folder: string, depth: number): void => {
       const fields = this.fieldsOf(map, depth)
-      if (fields.size === 0 && folder !== '')
+      if (fields.size === 0 && folder !== '') {
         keys.add(folder.slice(0, -1) as Bytes, EMPTY_MAP, map.line)
+        keys.isVerbatim = false
+      }
       for (const [name, [value, line]] of fields) {
         const key = (folder + name) as Bytes
         if (isSplit(name, fields)) keys.warn(`line ${line}: ${slashWarning(name)}`)
         if (isNull(value)) keys.warn(`line ${line}: ${nullWarning(key, value)}`)
+        if (value.type === 'list') keys.isVerbatim = false
         if (value.type === 'map') visit(value, `${key}/`, depth + 1)
         else keys.add(key, value.type === 'scalar' ? value.value : this.#json(value, depth), line)
       }
@@ -167,17 +171,19 @@ function nullWarning(key: Bytes, { value }: Scalar): string {
 
 /**
  * Nests entries, which must be in key order. A name cannot be both a value and a map, so the keys
- * below such a name keep their slash: `db: on` and `db/host: a`. They fill an empty map.
+ * below such a name keep their slash: `db: on` and `db/host: a`. They fill an empty map,
+ * unless `isVerbatim` is set.
  */
-export function nested(entries: readonly FileEntry[]): Nested {
+export function nested(entries: readonly FileEntry[], isVerbatim = false): Nested {
   const root: Nested = new Map()
   for (const { key, value } of entries) {
     let map = root
     let start = 0
     for (let end = key.indexOf('/', 1), depth = 2; end !== -1 && depth < DEPTH_MAX; depth++) {
       const name = key.slice(start, end) as Bytes
-      const known = map.get(name) ?? EMPTY_MAP
-      const inner = known === EMPTY_MAP ? new Map<Bytes, Bytes | Nested>() : known
+      const known = map.get(name)
+      const isOpen = known === undefined || (known === EMPTY_MAP && !isVerbatim)
+      const inner = isOpen ? new Map<Bytes, Bytes | Nested>() : known
       if (typeof inner !== 'string') {
         map.set(name, inner)
         map = inner

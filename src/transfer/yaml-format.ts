@@ -12,6 +12,7 @@ import {
   type FileEntry,
   type FileKeys,
   type FileReadOptions,
+  type FileWriteOptions,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
 import { IN_NAME, IN_YAML, ODD_SPACE, refuseOddSpace, withOddSpaceHint } from './odd-spaces.ts'
@@ -64,19 +65,25 @@ function documentsOf(roots: readonly Tree[]): FileKeys[] {
   })
 }
 
-export function writeYaml(entries: readonly FileEntry[]): string {
+export function writeYaml(
+  entries: readonly FileEntry[],
+  { isVerbatim }: FileWriteOptions = {},
+): string {
   const dumpable = (node: Bytes | Nested): unknown =>
     typeof node === 'string'
       ? (toText(node) ?? toArray(node))
       : new Map(
           [...node].map(([name, value]) => [
             dumpable(name),
-            dumpable(value === EMPTY_MAP ? new Map() : value),
+            dumpable(value === EMPTY_MAP && !isVerbatim ? new Map() : value),
           ]),
         )
   const options = { schema: SCHEMA, lineWidth: -1, noRefs: true, transform: quoteOddNames }
   try {
-    return yaml.dump(dumpable(nested(entries)), { ...options, maxOutputLength: BYTES_MAX })
+    return yaml.dump(dumpable(nested(entries, isVerbatim)), {
+      ...options,
+      maxOutputLength: BYTES_MAX,
+    })
   } catch (error) {
     const isLong = error instanceof yaml.YAMLException && error.reason.includes('maxOutputLength')
     throw isLong ? tooLarge() : error

@@ -1,0 +1,31 @@
+/** Writes the files that the console exports. Importing one gives back every key and value. */
+
+import type { FileEntry } from '../../../transfer/file-keys.ts'
+import { writeKeys } from '../../../transfer/formats.ts'
+import { shown, toBase64, toText, type Bytes } from '../bytes.ts'
+
+export type ExportFormat = 'yaml' | 'json'
+
+/** The entries have full names, and are in key order. */
+export function exportFile(
+  entries: readonly FileEntry[],
+  folder: Bytes,
+  format: ExportFormat,
+): Uint8Array<ArrayBuffer> {
+  if (format === 'json') return new TextEncoder().encode(jsonOf(entries))
+  const inside = entries.map(({ key, value }) => ({
+    key: key.slice(folder.length) as Bytes,
+    value,
+  }))
+  return writeKeys(inside, 'yaml', { isVerbatim: true })
+}
+
+/** Lists the keys by their full names. Programs read this format, and key-dumps.ts imports it. */
+function jsonOf(entries: readonly FileEntry[]): string {
+  const lines = entries.map(({ key, value }) => {
+    const text = toText(value)
+    const content = text === undefined ? { base64: toBase64(value) } : { value: text }
+    return `  ${JSON.stringify({ key: shown(key), leased: false, ...content })}`
+  })
+  return `[\n${lines.join(',\n')}\n]\n`
+}
