@@ -362,7 +362,7 @@ export interface Finding {
 }
 
 export interface LocksRequest {
-  /** Lists only the queues whose names contain this. */
+  /** Lists only the queues whose names contain this, and the leases whose ID or keys do. */
   readonly text?: string
   /** The maximum number of queues. */
   readonly limit?: number
@@ -380,10 +380,13 @@ export interface LocksResponse {
   readonly leaseCount: number
 }
 
-/**
- * The part of a key's or a folder's deletion that cannot be undone. The request is as for history.
- */
+/** The effects of deleting a key or a folder. The request is as for history. */
 export interface DeletionResponse {
+  /** The store's revision, at which there were `count` keys to delete. */
+  readonly revision: number
+  readonly count: number
+  /** The revision of their latest change; 0 if there is none. */
+  readonly changedRevision: number
   /** The number of keys that belong to a lease. */
   readonly leasedCount: number
   /** Locks and elections whose holder would lose its key. */

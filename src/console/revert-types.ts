@@ -15,6 +15,11 @@ export interface RevertRequest {
    * one.
    */
   readonly base?: number
+  /**
+   * A revision from just before the first step. A step compares the keys as they were then, so a
+   * repeated step has the same work, and reports its earlier writes too. Defaults to now.
+   */
+  readonly since?: number
   /** The `next` of the previous step. */
   readonly after?: string
   /** The `lease` of the previous step. */
@@ -95,8 +100,12 @@ export interface RevertResponse {
   readonly conflict: LeftKeys
   readonly tooLarge: LeftKeys
   readonly badValue: LeftKeys
-  /** The revisions that this step wrote; null if a lost response may have hidden one. */
-  readonly revisions: readonly number[] | null
+  /** The keys that the user may not write. */
+  readonly denied: LeftKeys
+  /** The revisions that this step wrote. */
+  readonly revisions: readonly number[]
+  /** The step failed, and one of its transactions may still take effect. */
+  readonly isInDoubt: boolean
   /** The reason why the step did not finish. `next` then repeats it. */
   readonly error: string | null
   /** Holds the markers that make followers wait for the last step; see `write-markers.ts`. */

@@ -58,7 +58,7 @@ describe.skipIf(isMissing(chromium))(suiteName('undo in the console', chromium),
     expect([await count(), await client.get('/big/lock')]).toEqual([2500, undefined])
 
     await person.button('Undo this revert').click()
-    await person.button('Revert 2,499 keys').click()
+    await person.button('Delete 2,499 keys').click()
     await person.sees('Reverted 2,499 keys.')
     expect([await count(), await client.get('/big/12499')]).toEqual([1, 'theirs'])
     await person.close()

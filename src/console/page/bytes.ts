@@ -1,6 +1,6 @@
 /** Encodes keys and values for the API, and formats them for the page. */
 
-import { fromText, toText, type Bytes } from '../../transfer/byte-text.ts'
+import { fromShown, fromText, toText, type Bytes } from '../../transfer/byte-text.ts'
 
 export { fromShown, fromText, toText, type Bytes } from '../../transfer/byte-text.ts'
 
@@ -10,6 +10,8 @@ export const NO_BYTES = '' as Bytes
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Co}\p{Cn}\u2028\u2029]/u
 /** A blank at the start or the end of a key, or of one of its folders. */
 const OUTER_BLANK = /(?<=^|\/)\s|\s(?=\/|$)/gu
+/** A backslash that `fromShown` would take for the start of an escape. */
+const LIKE_ESCAPE = /\\(?=x[\da-f]{2})/gi
 
 export function fromBase64(text: string | undefined): Bytes {
   return atob(text ?? '') as Bytes
@@ -26,6 +28,11 @@ export function shown(key: Bytes): string {
   )
 }
 
+/** Reads a typed folder and adds its last slash, so that `/app` never reaches `/app2/`. */
+export function folderOf(typed: string): Bytes {
+  return fromShown(typed).replace(/[^/]$/, '$&/') as Bytes
+}
+
 export function hasOuterBlank(key: Bytes): boolean {
   return escaped(key).search(OUTER_BLANK) !== -1
 }
@@ -33,8 +40,9 @@ export function hasOuterBlank(key: Bytes): boolean {
 /** Formats bytes on one line, with `\x00` escapes unless they are printable. */
 export function escaped(bytes: Bytes): string {
   const text = toText(bytes)
-  if (text !== undefined && !INVISIBLE.test(text) && !text.includes('\\x')) return text
-  return bytes.replace(/[^ -[\]-~]/g, hexEscape)
+  const unambiguous = (some: string): string => some.replace(LIKE_ESCAPE, hexEscape)
+  if (text !== undefined && !INVISIBLE.test(text)) return unambiguous(text)
+  return unambiguous(bytes).replace(/[^ -~]/g, hexEscape)
 }
 
 function hexEscape(unit: string): string {

@@ -1,7 +1,7 @@
-/** Reads, watches and writes keys through the JSON API. Writes are compare-and-swap. */
+/** Reads and watches keys through the JSON API. Writes are in guarded-write.ts. */
 
 import { endOfPrefix, fromBase64, toBase64, type Bytes } from './bytes.ts'
-import { ask, stream, write } from './server.ts'
+import { ask, stream } from './server.ts'
 import { t } from './texts.ts'
 
 export interface KeyValue {
@@ -62,29 +62,11 @@ export class CompactedError extends Error {
   }
 }
 
-export type SaveResult =
-  | { readonly type: 'saved'; readonly revision: number }
-  /** Someone else changed the key first. `current` is undefined if they deleted it. */
-  | { readonly type: 'changed'; readonly current: KeyValue | undefined }
-
 interface RangeResponse {
   readonly header: { readonly revision: string }
   readonly kvs?: readonly WireKeyValue[]
   readonly more?: boolean
   readonly count?: string
-}
-
-interface DeleteResponse {
-  readonly header: { readonly revision: string }
-  readonly deleted?: string
-}
-
-interface TxnResponse {
-  readonly header: { readonly revision: string }
-  readonly succeeded?: boolean
-  readonly responses?: readonly {
-    readonly response_range?: { readonly kvs?: readonly WireKeyValue[] }
-  }[]
 }
 
 const KEYS_AT_ONCE = 500
@@ -111,53 +93,6 @@ export async function readKey(
   const response = await ask<RangeResponse>('v3/kv/range', request, abort)
   const [kv] = response.kvs ?? []
   return { revision: Number(response.header.revision), found: kv && fromWire(kv) }
-}
-
-/**
- * Puts a value if the key's mod revision is still `modRevision` (0 means that it must not exist).
- * The key keeps its lease.
- */
-export function saveKey(
-  key: Bytes,
-  value: Bytes,
-  modRevision: number,
-  message = '',
-): Promise<SaveResult> {
-  const put = { key: toBase64(key), value: toBase64(value), ignore_lease: modRevision !== 0 }
-  return changeKey(key, modRevision, { request_put: put }, message)
-}
-
-export function deleteKey(key: Bytes, modRevision: number, message: string): Promise<SaveResult> {
-  return changeKey(key, modRevision, { request_delete_range: { key: toBase64(key) } }, message)
-}
-
-export async function deleteFolder(
-  folder: Bytes,
-  message: string,
-): Promise<{ readonly deleted: number; readonly revision: number }> {
-  const range = { key: toBase64(folder), range_end: toBase64(endOfPrefix(folder)) }
-  const response = await write<DeleteResponse>('v3/kv/deleterange', range, message)
-  return { deleted: Number(response.deleted ?? 0), revision: Number(response.header.revision) }
-}
-
-async function changeKey(
-  key: Bytes,
-  modRevision: number,
-  change: object,
-  message: string,
-): Promise<SaveResult> {
-  const own = { key: toBase64(key) }
-  const request = {
-    compare: [{ ...own, target: 'MOD', mod_revision: modRevision }],
-    success: [change],
-    failure: [{ request_range: own }],
-  }
-  const response = await write<TxnResponse>('v3/kv/txn', request, message)
-  if (response.succeeded === true) {
-    return { type: 'saved', revision: Number(response.header.revision) }
-  }
-  const [kv] = response.responses?.[0]?.response_range?.kvs ?? []
-  return { type: 'changed', current: kv && fromWire(kv) }
 }
 
 /** Returns all keys below a prefix, read at one revision. */

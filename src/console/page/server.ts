@@ -14,6 +14,8 @@ const STALE_LOGIN = /^etcdserver: (user name is empty|revision of auth store is 
 const AUTH_IS_OFF = 'etcdserver: authentication is not enabled'
 /** A proxy responds with these if it cannot reach the member. */
 const GATEWAY_ERRORS = [502, 503, 504]
+/** After this long, the response to a write counts as lost. */
+const WRITE_TIMEOUT_MS = 30_000
 
 export class ServerError extends Error {
   /** The gRPC code; 0 if the server did not respond. */
@@ -43,7 +45,7 @@ export async function ask<Body>(
 
 /** Like `ask`, for a write. `message` says why, and may be empty. */
 export async function write<Body>(path: string, payload: object, message: string): Promise<Body> {
-  const response = await send(path, payload, undefined, undefined, message)
+  const response = await send(path, payload, undefined, WRITE_TIMEOUT_MS, message)
   return (await response.json()) as Body
 }
 

@@ -31,6 +31,20 @@ export const COMMON = {
   cancel: ['Cancel', '取消'],
   save: ['Save', '保存'],
   messageField: ['Message (optional)', '变更说明（可选）'],
+  deleteKeys: ['Delete {count} {count|key|keys}', '删除 {count} 个键'],
+  typeName: ['Type {name} to confirm', '请输入 {name} 以确认'],
+  changedSinceShown: [
+    'This has just changed. Nothing has been written yet, so check it before you confirm.',
+    '内容刚刚有变化。目前尚未写入，请核对后再确认。',
+  ],
+  notApplied: [
+    'The change did not reach the cluster, and was not applied. Try again.',
+    '改动未送达集群，没有生效。请重试。',
+  ],
+  outcomeUnknown: [
+    'The response was lost. Check in History whether the change was applied.',
+    '响应已丢失。请在“历史”中查看改动是否生效。',
+  ],
   andMore: ['and {count} more', '另有 {count} 个'],
   notReached: ['The server is not responding.', '服务器没有响应。'],
   noLeaderError: [

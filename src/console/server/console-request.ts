@@ -21,6 +21,12 @@ export class ConsoleRequest {
     return text === undefined ? EMPTY_KEY : keyFromBytes(decodeBase64(text, name))
   }
 
+  /** Returns undefined if the field is absent. */
+  bytes(name: string): Buffer | undefined {
+    const text = this.#fields[name]
+    return text === undefined ? undefined : decodeBase64(text, name)
+  }
+
   /** Returns pairs of a key and a value or null, in strict key order; undefined if absent. */
   entries(name: string, max: number): (readonly [Key, Buffer | undefined])[] | undefined {
     const pairs = this.#fields[name]
@@ -67,7 +73,8 @@ export class ConsoleRequest {
   lease(name: string): bigint | undefined {
     const text = this.#fields[name]
     if (text === undefined) return undefined
-    if (typeof text === 'string' && /^\d{1,19}$/.test(text)) return BigInt.asIntN(64, BigInt(text))
+    if (typeof text === 'string' && /^-?\d{1,19}$/.test(text))
+      return BigInt.asIntN(64, BigInt(text))
     throw invalidArgument(`${name} must be the ID of a lease`)
   }
 

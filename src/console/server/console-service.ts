@@ -2,8 +2,8 @@
  * The console's own API. Its methods run behind the same interceptors as etcd's, but only the
  * console can call them (see console.ts); gRPC clients cannot.
  *
- * All but `revert` and `check` read this member's local state, and add what other members report in
- * time, so they work without a leader.
+ * All but `revert`, `revoke`, `written` and `check` read this member's local state, and add what
+ * other members report in time, so they work without a leader.
  */
 
 import { EMPTY_KEY, type Key } from '../../base/key.ts'
@@ -24,6 +24,8 @@ import { summarizeChanges } from './changes/change-summary.ts'
 import { folderPage } from './folder-page.ts'
 import { keyHistory, viewTimes } from './key-history.ts'
 import { searchKeys } from './key-search.ts'
+import { revokeIfSame, viewLease } from './lease-revocation.ts'
+import { viewWritten } from './own-writes.ts'
 import { viewLocks } from './lock-view.ts'
 import { SECONDS_MAX, viewMember } from './member-view.ts'
 import { viewMemory } from './memory-view.ts'
@@ -105,6 +107,9 @@ export class ConsoleService {
       own('/quorate.Keys/preview', (request, call) => previewStep(this.#ports, request, call)),
       own('/quorate.Keys/revert', (request, call) => revertStep(this.#ports, request, call)),
       own('/quorate.Keys/locks', (request, call) => viewLocks(this.#ports, request, call)),
+      own('/quorate.Keys/lease', (request, call) => viewLease(this.#ports, request, call)),
+      own('/quorate.Keys/revoke', (request, call) => revokeIfSame(this.#ports, request, call)),
+      own('/quorate.Keys/written', (request, call) => viewWritten(this.#ports, request, call)),
       own('/quorate.Keys/check', async (request, call) =>
         settings.check(await valuesToWrite(this.#ports, request, call), call),
       ),

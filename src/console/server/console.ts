@@ -48,7 +48,7 @@ const READING: ReadonlySet<string> = new Set([
 ])
 
 /** The calls of the console's own API that write. */
-const WRITING: ReadonlySet<string> = new Set(['revert'])
+const WRITING: ReadonlySet<string> = new Set(['revert', 'revoke'])
 
 export interface ConsoleParts extends ConsoleCallParts {
   readonly files: ConsoleFiles

@@ -1,11 +1,13 @@
-/** Finds what a deletion would take for good: keys with leases, and locks from their holders. */
+/** Counts the keys of a deletion, and finds what it would take for good: leased keys and locks. */
 
 import type { DeletionResponse } from '../api-types.ts'
+import { prefixRange, type KeyRange } from '../../base/key-range.ts'
 import { keyFromBytes, type Key } from '../../base/key.ts'
 import type { Caller } from '../../server/caller.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import type { ConsoleRequest } from './console-request.ts'
 import { viewLocks } from './lock-view.ts'
+import { pairOfKey, pairOfPrefix } from './prefix.ts'
 
 const SLICE_KEYS = 5000
 
@@ -17,22 +19,28 @@ export async function viewDeletion(
   const name = request.key('key')
   const isFolder = request.flag('isFolder')
   const isDeleted = (key: Key): boolean => (isFolder ? key.startsWith(name) : key === name)
-  const leasedCount = await view.reads.run(caller, async (yieldTurn) => {
-    const readable = view.access.readableKeys(caller)
-    let count = 0
+  const range: KeyRange = isFolder ? prefixRange(name) : { type: 'point', key: name }
+  const { store } = view.applier
+  const counts = await view.reads.run(caller, async (yieldTurn) => {
+    const value = isFolder ? pairOfPrefix(name) : pairOfKey(name)
+    view.access.check({ case: 'range', value }, caller)
+    const revision = store.currentRevision
+    const count = store.count(range, revision)
+    const changedRevision = store.newestChanges(range, 1)[0]?.main ?? 0
+    let leasedCount = 0
     let looked = 0
     for (const lease of view.leaseLoop.list()) {
       for (const key of lease.keys.inOrder()) {
-        if (isDeleted(key) && readable.holds({ type: 'point', key })) count++
+        if (isDeleted(key)) leasedCount++
         if (++looked % SLICE_KEYS === 0) await yieldTurn()
       }
     }
-    return count
+    return { revision, count, changedRevision, leasedCount }
   })
-  if (leasedCount === 0) return { leasedCount, queues: [] }
+  if (counts.leasedCount === 0) return { ...counts, queues: [] }
   const { queues } = await viewLocks(view, request, caller, (keys) => keys.some(isDeleted))
   return {
-    leasedCount,
+    ...counts,
     queues: queues.filter(({ places: [holder] }) =>
       isDeleted(keyFromBytes(Buffer.from(holder?.key ?? '', 'base64'))),
     ),

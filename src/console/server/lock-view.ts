@@ -21,6 +21,7 @@ const QUEUES_MAX = 200
 const PLACES_MAX = 100
 const DESCRIBED_MAX = 400
 const VALUE_BYTES = 200
+const SLICE_KEYS = 1000
 
 type QueueFilter = (keys: readonly Key[]) => boolean
 type FoundPlace = Omit<LockPlace, 'leaseState'> & { readonly visibleLease: Lease | undefined }
@@ -37,7 +38,12 @@ export async function viewLocks(
   const { queues, queueCount } = await view.reads.run(caller, (yieldTurn) =>
     readQueues(view, all, request, caller, isWanted, yieldTurn, room),
   )
-  const visible = all.filter((lease) => maySeeLease(view, lease, caller))
+  const text = request.key('text')
+  const matching =
+    text === ''
+      ? all
+      : await view.reads.run(caller, (yieldTurn) => leasesWith(text, all, yieldTurn))
+  const visible = matching.filter((lease) => maySeeLease(view, lease, caller))
   const listed = request.flag('withoutLeases') ? [] : visible.slice(0, LEASES_MAX)
   const holdersFirst = [
     ...queues.flatMap(({ places }) => places.slice(0, 1)),
@@ -60,6 +66,22 @@ export async function viewLocks(
     leases: listed.flatMap((lease) => states.get(lease) ?? []),
     leaseCount: visible.length,
   }
+}
+
+/** Returns the leases that have the text in their ID, which is in hex, or in one of their keys. */
+async function leasesWith(text: Key, leases: readonly Lease[], yieldTurn: Yield): Promise<Lease[]> {
+  const finder = new TextFinder(text)
+  const found: Lease[] = []
+  let looked = 0
+  for (const lease of leases) {
+    for (const name of [lease.id.toString(16), ...lease.keys.inOrder()]) {
+      if (++looked % SLICE_KEYS === 0) await yieldTurn()
+      if (finder.indexIn(name) === -1) continue
+      found.push(lease)
+      break
+    }
+  }
+  return found
 }
 
 /** Returns the longest queues whose names contain the request's `text`. */

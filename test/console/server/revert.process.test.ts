@@ -161,7 +161,8 @@ test('going back and an import both report a key that got a lease after the prev
 
 test('a step that fails reports its writes, and can be repeated', async () => {
   await fill(200)
-  const request = { ...FOLDER, revisions: [await deleteFolder()] }
+  const since = await deleteFolder()
+  const request = { ...FOLDER, revisions: [since], since }
   const { txn } = LocalWrites.prototype
   // The first transaction writes the marker.
   const spy = vi
@@ -170,13 +171,17 @@ test('a step that fails reports its writes, and can be repeated', async () => {
     .mockImplementationOnce(txn)
   spy.mockRejectedValueOnce(etcdError('no-space'))
   onTestFinished(() => spy.mockRestore())
-  expect(await client.call('ui/api/revert', request)).toMatchObject({
+  const failed = await client.call('ui/api/revert', request)
+  expect(failed).toMatchObject({
     reverted: 127,
     error: expect.stringContaining('space exceeded'),
     next: '',
   })
   spy.mockRejectedValueOnce(etcdError('leader-changed'))
-  expect(await revert(request)).toMatchObject([{ reverted: 73, error: null, revisions: null }])
+  const repeated = await client.call('ui/api/revert', { ...request, lease: failed['lease'] })
+  expect(repeated).toMatchObject({ reverted: 200, error: null, isInDoubt: false })
+  await revert({ revisions: repeated['revisions'] })
+  expect(await contents()).toEqual({})
 })
 
 test('a step without room names the revision to keep', async () => {
@@ -212,7 +217,7 @@ test('a user sees only readable keys, and reverts only writable ones', async () 
   const past = await client.call('ui/api/past', { prefix: FOLDER.key })
   expect(past).toMatchObject({ count: 2, isPartial: true, entries: [{}, {}] })
   await expect(preview({ revisions, key: base64('/f/s') })).rejects.toThrow('permission denied')
-  await revert({ revisions })
+  expect(await revert({ revisions })).toMatchObject([{ denied: { keys: [base64('/f/b')] } }])
   await client.logIn('root', 'root')
   expect(await contents()).toEqual({ a: '1' })
 })

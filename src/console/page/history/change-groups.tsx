@@ -141,7 +141,7 @@ function Folder({ group, more }: FolderProps): JSX.Element {
       <div class="change-heading">
         <h2 class={folder === '' ? undefined : 'code'}>{folderName(folder)}</h2>
         <span class="quiet">{keyCount(group.keyCount)}</span>
-        <a href={linkToPast(prefix, { rev })}>{t('asItWas')}</a>
+        <a href={linkToPast(folder, { rev })}>{t('asItWas')}</a>
       </div>
       <Keys changes={group} folder={folder} more={more} />
     </div>

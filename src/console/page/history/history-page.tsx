@@ -9,6 +9,7 @@ import { mayReadPrefix } from '../own-permissions.ts'
 import { goTo, linkTo, parameter } from '../route.ts'
 import { Page } from '../ui/page.tsx'
 import { ScopeNote } from '../ui/scope-note.tsx'
+import { LargeWrites } from '../undo/large-writes.tsx'
 import { ChangeGroups } from './change-groups.tsx'
 import { PeriodChoice, periodOf } from './period.tsx'
 import { t } from './texts.ts'
@@ -39,6 +40,7 @@ function FolderHistory(): JSX.Element {
         </form>
       </div>
       {!mayReadPrefix(prefix) && <ScopeNote />}
+      <LargeWrites prefix={prefix} />
       <ChangeGroups key={`${period.name} ${folder}`} prefix={prefix} period={period} />
     </Page>
   )

@@ -3,12 +3,12 @@
  * takes over if someone else changes the key.
  */
 
-import { useSignal } from '@preact/signals'
+import { signal, useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { useRef } from 'preact/hooks'
+import { useEffect, useRef } from 'preact/hooks'
 import type { KeyDetails } from '../../api-types.ts'
 import { fromText, NO_BYTES, shown, toText, type Bytes } from '../bytes.ts'
-import { saveKey } from '../key-value.ts'
+import { saveKey } from '../guarded-write.ts'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
 import { maskedText } from '../ui/secret.tsx'
@@ -16,6 +16,7 @@ import { WriteWarning } from '../ui/write-warning.tsx'
 import { editorLink } from './address.ts'
 import { drafts, dropSaved, StorageWarning, updateDraft } from './drafts.tsx'
 import { excerptOf } from './excerpt.ts'
+import type { Row } from './listing.ts'
 import { syntaxProblem } from './syntax.ts'
 import { t } from './texts.ts'
 import { announce, lastChange, useWrite } from './writes.ts'
@@ -24,7 +25,24 @@ interface CellEditorProps {
   readonly name: Bytes
   /** The latest version, which may change while the field is open. */
   readonly details: KeyDetails
+  readonly isDeleted: boolean
   readonly onClose: (hasFocus: boolean) => void
+}
+
+/** The key whose cell is open. Its table must stay, even if no keys are left. */
+export const editedCell = signal<Bytes | undefined>(undefined)
+
+/**
+ * Returns the rows, with the open cell's row even if its key is gone. Otherwise the field would
+ * vanish, and the next letters that the user types would run as shortcuts.
+ */
+export function useKeptRows(rows: readonly Row[]): readonly Row[] {
+  const previous = useRef(rows)
+  useEffect(() => () => (editedCell.value = undefined), [])
+  const isEdited = ({ key }: Row): boolean => key === editedCell.value
+  const at = previous.current.findIndex(isEdited)
+  const kept = rows.some(isEdited) ? undefined : previous.current[at]
+  return (previous.current = kept === undefined ? rows : rows.toSpliced(at, 0, kept))
 }
 
 /** Whether the value and its draft can be edited in a one-line field without losing a byte. */
@@ -33,7 +51,7 @@ export function fitsInCell(name: Bytes, details: KeyDetails): boolean {
   return excerptOf(details).line !== undefined && !/[\r\n]/.test(draft?.text ?? '')
 }
 
-export function CellEditor({ name, details, onClose }: CellEditorProps): JSX.Element {
+export function CellEditor({ name, details, isDeleted, onClose }: CellEditorProps): JSX.Element {
   const { line, text: theirs } = excerptOf(details)
   const { revision, isLeased } = details
   const draft = drafts.find('edit', name)
@@ -41,7 +59,7 @@ export function CellEditor({ name, details, onClose }: CellEditorProps): JSX.Ele
   const original = toText(base.value) ?? ''
   const text = draft?.text ?? original
   const write = useWrite()
-  const isOutdated = line !== base.value && !write.isBusy
+  const isOutdated = (isDeleted || line !== base.value) && !write.isBusy
   const doubt = syntaxProblem(name, text, base.value)
   /** Enter saves broken JSON only the second time, because a fast typist misses the warning. */
   const isWarned = useSignal(false)
@@ -97,8 +115,9 @@ export function CellEditor({ name, details, onClose }: CellEditorProps): JSX.Ele
       </div>
       {isOutdated && (
         <p class="caution" role="alert">
-          {t('changedTo')} <code>{maskedText(name, theirs.slice(0, 80), details.hasSecret)}</code>{' '}
-          <a href={editorLink(name)}>{t('compare')}</a>
+          {t(isDeleted ? 'deletedMeanwhile' : 'changedTo')}{' '}
+          {!isDeleted && <code>{maskedText(name, theirs.slice(0, 80), details.hasSecret)}</code>}{' '}
+          <a href={editorLink(name)}>{t(isDeleted ? 'continueEditing' : 'compare')}</a>
         </p>
       )}
       {doubt && (

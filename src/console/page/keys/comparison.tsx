@@ -2,12 +2,13 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { fromShown, shown, type Bytes } from '../bytes.ts'
+import { folderOf, shown, type Bytes } from '../bytes.ts'
 import { readFolder } from '../key-value.ts'
 import { mayWritePrefix } from '../own-permissions.ts'
 import { Dialog } from '../ui/dialog.tsx'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
+import type { Apply } from '../undo/revert-target.ts'
 import { openUndo } from '../undo/undo-button.tsx'
 import { parentOf } from './address.ts'
 import { ComparisonRow, type ComparedKey } from './comparison-row.tsx'
@@ -50,7 +51,7 @@ function Chooser({
   const submit = (event: Event): void => {
     event.preventDefault()
     start(async () => {
-      compared.value = await compare(folder, fromShown(typed.value.replace(/[^/]$/, '$&/')))
+      compared.value = await compare(folder, folderOf(typed.value))
       chosen.value = new Set()
     })
   }
@@ -61,11 +62,14 @@ function Chooser({
     chosen.value = next
   }
   const copy = (): void => {
-    const entries = rows
-      .filter((row) => chosen.value.has(row))
-      .map(({ name, there }) => ({ key: (folder + name) as Bytes, value: there }))
     onClose()
-    openUndo({ name: folder, isFolder: true, source: shown(other), entries, surplus: [] })
+    openUndo(
+      copyOf(
+        rows.filter((row) => chosen.value.has(row)),
+        folder,
+        other,
+      ),
+    )
   }
   // A key that the other folder lacks would be deleted, so "All" leaves it out.
   const copyable = rows.filter(({ there }) => there !== undefined)
@@ -139,6 +143,19 @@ function Chooser({
       </p>
     </Dialog>
   )
+}
+
+function copyOf(rows: readonly ComparedKey[], folder: Bytes, other: Bytes): Apply {
+  const reread = async (): Promise<Apply | undefined> => {
+    const values = new Map((await readFolder(other)).map(({ key, value }) => [key, value]))
+    const now = rows.map((row) => ({ ...row, there: values.get((other + row.name) as Bytes) }))
+    if (now.every(({ there }, at) => there === rows[at]?.there)) return undefined
+    // A key is deleted only if the user has ticked that deletion.
+    const kept = now.filter(({ there }, at) => there !== undefined || rows[at]?.there === undefined)
+    return copyOf(kept, folder, other)
+  }
+  const entries = rows.map(({ name, there }) => ({ key: (folder + name) as Bytes, value: there }))
+  return { name: folder, isFolder: true, source: shown(other), entries, surplus: [], reread }
 }
 
 function actionText(chosen: readonly ComparedKey[], folder: string): string {

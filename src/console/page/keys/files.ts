@@ -3,27 +3,22 @@
  */
 
 import { isMarkKey } from '../../../base/mark-keys.ts'
-import { BYTES_MAX, tooLarge } from '../../../transfer/file-keys.ts'
-import { formatOfName, placeKeys, readKeys, writeKeys } from '../../../transfer/formats.ts'
+import { BYTES_MAX, tooLarge, type FileKeys } from '../../../transfer/file-keys.ts'
+import { folderOfFile, formatOfName, placeKeys, readKeys } from '../../../transfer/formats.ts'
 import { inLayout } from '../../../transfer/traefik-layout.ts'
-import { shown, toBase64, toText, type Bytes } from '../bytes.ts'
+import { shown, toText, type Bytes } from '../bytes.ts'
 import { readFolder } from '../key-value.ts'
 import { mayReadPrefix } from '../own-permissions.ts'
 import { showToast } from '../ui/toast.tsx'
+import type { Apply } from '../undo/revert-target.ts'
 import { openUndo } from '../undo/undo-button.tsx'
+import { exportFile, type ExportFormat } from './export-file.ts'
 import { t } from './texts.ts'
-
-export type ExportFormat = 'yaml' | 'json'
-
-interface Entry {
-  readonly key: Bytes
-  readonly value: Bytes
-}
 
 export async function exportFolder(folder: Bytes, format: ExportFormat): Promise<void> {
   const all = (await readFolder(folder)).filter(({ key }) => !isMarkKey(key))
   const entries = all.filter(({ lease }) => lease === '')
-  const file = format === 'json' ? jsonOf(entries) : yamlOf(entries, folder)
+  const file = exportFile(entries, folder, format)
   const link = document.createElement('a')
   link.href = URL.createObjectURL(new Blob([file]))
   link.download = `${exportName(folder, new Date())}.${format}`
@@ -33,31 +28,23 @@ export async function exportFolder(folder: Bytes, format: ExportFormat): Promise
   if (count > 0) showToast({ text: t('leasedSkipped', { count }) })
 }
 
-function yamlOf(entries: readonly Entry[], folder: Bytes): BlobPart {
-  const inside = entries.map(({ key, value }) => ({
-    key: key.slice(folder.length) as Bytes,
-    value,
-  }))
-  return writeKeys(inside, 'yaml')
-}
-
-/** Lists the keys by their full names. Programs read this format, and key-dumps.ts imports it. */
-function jsonOf(entries: readonly Entry[]): BlobPart {
-  const lines = entries.map(({ key, value }) => {
-    const text = toText(value)
-    const content = text === undefined ? { base64: toBase64(value) } : { value: text }
-    return `  ${JSON.stringify({ key: shown(key), leased: false, ...content })}`
-  })
-  return `[\n${lines.join(',\n')}\n]\n`
-}
-
 /** Opens the preview. Nothing is written until the user confirms it. */
 export async function importFile(file: File, folder: Bytes): Promise<void> {
   const format = formatOfName(file.name)
   if (format === undefined) throw new Error(t('importFormats'))
   if (file.size > BYTES_MAX) throw tooLarge()
   const keys = readKeys(new Uint8Array(await file.arrayBuffer()), format)
-  const { entries, skipped } = inLayout(placeKeys(keys, folder))
+  openUndo(await importOf(file.name, keys, folder, folderOfFile(keys, folder)))
+}
+
+/** Puts the keys below `from` in the file into `folder`. */
+async function importOf(
+  source: string,
+  keys: FileKeys,
+  folder: Bytes,
+  from: Bytes | undefined,
+): Promise<Apply> {
+  const { entries, skipped, outside } = inLayout(placeKeys(keys, folder, from))
   if (entries.length === 0) throw new Error(t('importEmpty'))
   const names = new Set(entries.map(({ key }) => key))
   // Pruning needs the whole folder; an import into a huge one still works without it.
@@ -70,8 +57,10 @@ export async function importFile(file: File, folder: Bytes): Promise<void> {
   const count = keys.leased.length
   const first = keys.leased[0]
   const leased = first === undefined ? [] : [t('importLeased', { count, key: shown(first) })]
-  const notes = [...leased, ...keys.warnings]
-  openUndo({ name: folder, isFolder: true, source: file.name, entries, surplus, notes })
+  const others = outside === 0 ? [] : [t('importOutside', { count: outside })]
+  const notes = [...others, ...leased, ...keys.warnings]
+  const placement = { from, move: (into: Bytes, own?: Bytes) => importOf(source, keys, into, own) }
+  return { name: folder, isFolder: true, source, entries, surplus, notes, placement }
 }
 
 /** Names the file after the folder and the local time, as in `config-prod-2026-01-31-0941`. */

@@ -13,6 +13,7 @@ import { Problem } from '../ui/problem.tsx'
 import { ScopeNote } from '../ui/scope-note.tsx'
 import { linkToPast } from '../undo/undo-button.tsx'
 import { folderLink, follow, newKeyLink, parentOf, sizesLink } from './address.ts'
+import { editedCell } from './cell-editor.tsx'
 import { Comparison } from './comparison.tsx'
 import { FolderDeletion } from './folder-deletion.tsx'
 import { Quotas, useLimits } from './folder-quotas.tsx'
@@ -69,7 +70,7 @@ export function FolderView({ folder, from }: FolderViewProps): JSX.Element {
       <Problem error={error} />
       {page === undefined ? (
         error === undefined && <Loading />
-      ) : page.count === 0 ? (
+      ) : page.count === 0 && editedCell.value === undefined ? (
         <p class="empty">
           {t(page.isPartial ? 'noReadableKeys' : folder ? 'emptyFolder' : 'noKeys')}
         </p>

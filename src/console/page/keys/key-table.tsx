@@ -11,7 +11,7 @@ import { Secret } from '../ui/secret.tsx'
 import { Ago } from '../ui/time.tsx'
 import { WriteMessage } from '../ui/write-message.tsx'
 import { editorLink, folderLink, follow, keyLink, nameWithin, selected } from './address.ts'
-import { CellEditor, fitsInCell } from './cell-editor.tsx'
+import { CellEditor, editedCell as editing, fitsInCell, useKeptRows } from './cell-editor.tsx'
 import { drafts } from './drafts.tsx'
 import { excerptOf } from './excerpt.ts'
 import type { Row } from './listing.ts'
@@ -30,10 +30,10 @@ interface KeyTableProps {
 /** The row that had the focus last. It gets it back when the user returns to its table. */
 let lastFocused: Bytes | undefined
 
-export function KeyTable({ rows, folder, onLeaveTop }: KeyTableProps): JSX.Element {
+export function KeyTable({ rows: listed, folder, onLeaveTop }: KeyTableProps): JSX.Element {
+  const rows = useKeptRows(listed)
   const body = useRef<HTMLTableSectionElement>(null)
   const active = useSignal(lastFocused)
-  const editing = useSignal<Bytes | undefined>(undefined)
   const open = selected('key')
   const activeIndex = rows.findIndex(({ key }) => key === active.value)
   const tabStop = Math.max(0, activeIndex)
@@ -82,7 +82,14 @@ export function KeyTable({ rows, folder, onLeaveTop }: KeyTableProps): JSX.Eleme
       editing.value = undefined
       if (hasFocus) focusRow(index)
     }
-    return <CellEditor name={key} details={details} onClose={onClose} />
+    return (
+      <CellEditor
+        name={key}
+        details={details}
+        isDeleted={!listed.includes(row)}
+        onClose={onClose}
+      />
+    )
   }
   return (
     <div class="key-table">

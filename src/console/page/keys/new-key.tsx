@@ -5,7 +5,7 @@ import type { JSX } from 'preact'
 import { namedSyntax } from '../../../transfer/value-syntax.ts'
 import { fromShown, fromText, hasOuterBlank, NO_BYTES, shown, type Bytes } from '../bytes.ts'
 import { useCommands } from '../commands.ts'
-import { saveKey } from '../key-value.ts'
+import { saveKey } from '../guarded-write.ts'
 import { mayWrite } from '../own-permissions.ts'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
@@ -28,7 +28,8 @@ export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
   const write = useWrite()
   const key = fromShown(typed.value.name)
   const isForbidden = key !== '' && !mayWrite(key)
-  const mayCreate = key !== '' && !isForbidden && !write.isBlocked
+  const isBareFolder = key === start && key.endsWith('/')
+  const mayCreate = key !== '' && !isBareFolder && !isForbidden && !write.isBlocked
   const yaml = useYaml(namedSyntax(key) === 'yaml')
   /** A likely mistake stops the first attempt. Any edit checks again. */
   const doubts = useSignal<readonly string[]>([])
@@ -50,6 +51,7 @@ export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
     const broken = syntaxProblem(key, typed.value.text, NO_BYTES, yaml)
     const found = [
       ...(hasOuterBlank(key) ? [t('outerBlank', { key: shown(key) })] : []),
+      ...(key.endsWith('/') ? [t('folderName')] : []),
       ...(broken ? [t('broken', { syntax: t(broken.syntax), problem: broken.problem })] : []),
     ]
     if (found.length > doubts.value.length) doubts.value = found
@@ -60,9 +62,15 @@ export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
     drafts.remove('new', start)
     leave()
   }
+  const onKey = (event: KeyboardEvent): void => {
+    const isInField = event.target instanceof HTMLInputElement
+    const isEnter = event.key === 'Enter' && !event.isComposing && !event.repeat
+    if (isInField && isEnter) submit()
+    else formKeys(submit, leave)(event)
+  }
   useCommands(() => [{ title: t('goBack'), shortcut: 'Escape', run: leave }])
   return (
-    <article onKeyDown={formKeys(submit, leave)}>
+    <article onKeyDown={onKey}>
       <h1>{t('newKey')}</h1>
       <label>
         {t('name')}
@@ -76,6 +84,7 @@ export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
           onInput={(event) => change({ name: event.currentTarget.value })}
         />
       </label>
+      {isBareFolder && <p class="quiet">{t('needsName')}</p>}
       <div class="labeled">
         {t('value')}
         <CodeField

@@ -17,6 +17,7 @@ import { OldNotice } from '../ui/old-notice.tsx'
 import { Problem } from '../ui/problem.tsx'
 import { ScopeNote } from '../ui/scope-note.tsx'
 import { revertCount } from '../undo/undo-button.tsx'
+import { editedCell } from './cell-editor.tsx'
 import { KeyTable } from './key-table.tsx'
 import { readDetails, storeRevision, useRefreshed, type Row } from './listing.ts'
 import { focusSearch } from './search-field.tsx'
@@ -93,7 +94,9 @@ export function SearchResults({ text, hasTitle }: SearchResultsProps): JSX.Eleme
       {revision !== undefined && !isCheap && !isBusy && (
         <OldNotice revision={revision} onRefresh={() => restarts.value++} />
       )}
-      {count > 0 && <KeyTable rows={rows} folder={NO_BYTES} onLeaveTop={focusSearch} />}
+      {(count > 0 || editedCell.value) && (
+        <KeyTable rows={rows} folder={NO_BYTES} onLeaveTop={focusSearch} />
+      )}
       <Problem error={error ?? refreshError.value} />
       {isBusy && looked === 0 ? (
         <Loading />

@@ -115,6 +115,8 @@ export const t = translator({
     'A part of this name starts or ends with a blank: {key}',
     '此名称的某一部分以空白开头或结尾：{key}',
   ],
+  needsName: ['Add the key’s name after the folder.', '请在文件夹之后加上键名。'],
+  folderName: ['This name ends in a slash, like a folder’s.', '此名称以斜杠结尾，像是文件夹。'],
   createdKey: ['Created {key}.', '已创建 {key}。'],
   existsAlready: ['This key already exists.', '这个键已经存在。'],
   openIt: ['Open', '打开它'],
@@ -158,10 +160,6 @@ export const t = translator({
 
   confirmDelete: ['Delete {key}?', '删除 {key} 吗？'],
   deleted: ['Deleted {key}.', '已删除 {key}。'],
-  notDeleted: [
-    'Not deleted: someone else has just changed this key.',
-    '未删除：其他人刚刚修改了这个键。',
-  ],
   leasedDeletion: [
     '{count} {count|key belongs|keys belong} to a lease. Undo cannot bring {count|it|them} back.',
     '{count} 个键属于租约，删除后无法撤销。',
@@ -175,7 +173,6 @@ export const t = translator({
     'Delete {count} {count|key|keys} in {folder}?',
     '删除 {folder} 下的 {count} 个键吗？',
   ],
-  typeName: ['Type the folder’s name to confirm', '请输入文件夹名称以确认'],
   deletedKeys: ['Deleted {count} {count|key|keys}.', '已删除 {count} 个键。'],
 
   export: ['Export', '导出'],
@@ -190,6 +187,10 @@ export const t = translator({
     '文件名必须以 .yaml、.json、.env 或 .properties 结尾。',
   ],
   importEmpty: ['The file contains no keys.', '文件中没有任何键。'],
+  importOutside: [
+    '{count} {count|key is|keys are} outside that folder of the file, and left out.',
+    '有 {count} 个键不在文件的该文件夹中，已略过。',
+  ],
   importLeased: [
     'The file has {count} {count|key|keys} of leases or locks, such as {key}. {count|It is|They are} left out.',
     '文件中有 {count} 个属于租约或锁的键（如 {key}），已略过。',

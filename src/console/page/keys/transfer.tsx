@@ -5,7 +5,7 @@ import type { JSX } from 'preact'
 import { useRef } from 'preact/hooks'
 import type { Bytes } from '../bytes.ts'
 import { Problem } from '../ui/problem.tsx'
-import type { ExportFormat } from './files.ts'
+import type { ExportFormat } from './export-file.ts'
 import { useTask } from './task.ts'
 import { t } from './texts.ts'
 

@@ -52,7 +52,11 @@ export function LocksPage(): JSX.Element {
           </section>
           <section>
             <h2>{t('leases')}</h2>
-            <Leases response={response} />
+            {text !== '' && response.leaseCount === 0 ? (
+              <p class="quiet">{t('nothingFound')}</p>
+            ) : (
+              <Leases response={response} />
+            )}
           </section>
         </>
       )}

@@ -1,15 +1,17 @@
 /** Releases locks and revokes leases, after a confirmation that names the consequences. */
 
 import type { JSX } from 'preact'
-import type { ShownLease, LockPlace, LockQueue } from '../../api-types.ts'
+import type { LockPlace, LockQueue, LocksResponse, ShownLease } from '../../api-types.ts'
+import type { LeaseContents, LeaseResponse } from '../../write-types.ts'
 import { fromBase64, shown } from '../bytes.ts'
+import { readKey } from '../key-value.ts'
 import { mayWrite } from '../own-permissions.ts'
 import { pollNow } from '../polled.ts'
 import { ask } from '../server.ts'
 import { IS_READ_ONLY } from '../shell-mode.ts'
 import { keyCount } from '../texts.ts'
-import { confirmChange } from '../ui/confirmation.tsx'
 import { showToast } from '../ui/toast.tsx'
+import { confirmWrite, type Offer } from '../ui/write-confirmation.tsx'
 import { isOverdue, nameOf } from './holder.tsx'
 import { t } from './texts.ts'
 
@@ -23,51 +25,73 @@ export function mayRelease({ key, lease, leaseState }: LockPlace): boolean {
 
 /** Revokes the lease and does not just delete the key, because a holder notices only the former. */
 export function release(queue: LockQueue, place: LockPlace): void {
-  const { leaseState } = place
-  const [holder, next] = queue.places
-  const isHolder = place === holder
-  const lock = shown(fromBase64(queue.name))
-  const key = shown(fromBase64(place.key))
-  const successor = isHolder && next !== undefined && <p>{t('nextUp', { name: nameOf(next) })}</p>
-  confirmChange({
-    title: isHolder ? t('confirmRelease', { lock }) : t('confirmDelete', { key }),
-    body: (
-      <>
-        {leaseState === null ? (
-          <p>{t('deletesKey', { key })}</p>
-        ) : (
-          <Consequences lease={leaseState} name={nameOf(place)} />
-        )}
-        {successor}
-      </>
-    ),
-    action: t(isHolder ? 'release' : 'delete'),
-    run: async () => {
-      await (leaseState === null ? deletePlace(place) : revokeLease(leaseState))
-      showToast({ text: isHolder ? t('released', { lock }) : t('deleted', { key }) })
-    },
-  })
+  const isHolder = place === queue.places[0]
+  const key = fromBase64(place.key)
+  const names = { lock: shown(fromBase64(queue.name)), key: shown(key), name: nameOf(place) }
+  const onDone = (): void => announce(t(isHolder ? 'released' : 'deleted', names))
+  const load = async (): Promise<Offer> => {
+    // These are read first, so they are from a time at which the place below still existed.
+    const lease = place.leaseState
+    const contents = lease && (await contentsOf(lease))
+    const { found } = await readKey(key)
+    const places = await placesOf(queue)
+    const isThere = places.some((one) => isSamePlace(one, place))
+    if (!isThere || found === undefined || (lease !== null && contents === null))
+      return { body: <Departure {...names} holder={places[0]} /> }
+    const next = isHolder ? places[1] : undefined
+    const successor = next && <p>{t('nextUp', { name: nameOf(next) })}</p>
+    const count = contents?.keyCount ?? 1
+    const revision = found.modRevision
+    return {
+      body: (
+        <>
+          {lease && contents ? (
+            <Consequences lease={lease} contents={contents} name={names.name} />
+          ) : (
+            <p>{t('deletesKey', names)}</p>
+          )}
+          {successor}
+        </>
+      ),
+      change: {
+        action: t(isHolder ? 'releaseAndDelete' : 'deleteKeys', { count }),
+        state: contents?.digest ?? revision,
+        write: () =>
+          lease && contents ? { lease: idOf(lease), digest: contents.digest } : { key, revision },
+        onDone,
+      },
+    }
+  }
+  confirmWrite({ title: t(isHolder ? 'confirmRelease' : 'confirmDelete', names), load })
 }
 
 export function revoke(lease: ShownLease): void {
-  confirmChange({
-    title: t('confirmRevoke', { lease: lease.id }),
-    body: <Consequences lease={lease} name={lease.holder?.address || t('theClient')} />,
-    action: t('revoke'),
-    run: async () => {
-      await revokeLease(lease)
-      showToast({ text: t('revoked', { lease: lease.id }) })
-    },
-  })
+  const load = async (): Promise<Offer> => {
+    const contents = await contentsOf(lease)
+    if (contents === null) return { body: <p role="alert">{t('leaseGone')}</p> }
+    const { digest, keyCount: count } = contents
+    const name = lease.holder?.address || t('theClient')
+    return {
+      body: <Consequences lease={lease} contents={contents} name={name} />,
+      change: {
+        action: t(count === 0 ? 'revoke' : 'revokeAndDelete', { count }),
+        state: digest,
+        write: () => ({ lease: idOf(lease), digest }),
+        onDone: () => announce(t('revoked', { lease: lease.id })),
+      },
+    }
+  }
+  confirmWrite({ title: t('confirmRevoke', { lease: lease.id }), load })
 }
 
 interface ConsequencesProps {
   readonly lease: ShownLease
+  readonly contents: LeaseContents
   readonly name: string
 }
 
-function Consequences({ lease, name }: ConsequencesProps): JSX.Element {
-  const { keys, keyCount: count } = lease
+function Consequences({ lease, contents, name }: ConsequencesProps): JSX.Element {
+  const { keys, keyCount: count } = contents
   return (
     <>
       <p>{t('revokes', { name, keys: keyCount(count) })}</p>
@@ -82,30 +106,43 @@ function Consequences({ lease, name }: ConsequencesProps): JSX.Element {
   )
 }
 
-/** Refuses if the lease has other keys than the user saw. No transaction can revoke a lease. */
-async function revokeLease({ id, keys, keyCount: count }: ShownLease): Promise<void> {
-  // A negative ID is shown with a minus sign, which BigInt accepts only before decimal digits.
-  const sign = id.startsWith('-') ? '-' : ''
-  const lease = { ID: `${sign}${BigInt(`0x${id.slice(sign.length)}`)}` }
-  const { keys: current = [] } = await ask<{ keys?: string[] }>('v3/lease/timetolive', {
-    ...lease,
-    keys: true,
-  })
-  const isSame = current.length === count && keys.every((key) => current.includes(key))
-  if (isSame) await ask('v3/lease/revoke', lease)
-  pollNow()
-  if (!isSame) throw new Error(t('leaseChanged'))
+interface DepartureProps {
+  readonly name: string
+  readonly lock: string
+  readonly holder: LockPlace | undefined
 }
 
-/** Deletes the key only if it is still the one that the user saw. */
-async function deletePlace({ key, createRevision }: LockPlace): Promise<void> {
-  const { succeeded } = await ask<{ succeeded?: boolean }>('v3/kv/txn', {
-    compare: [
-      { key, target: 'CREATE', result: 'EQUAL', create_revision: createRevision },
-      { key, target: 'LEASE', result: 'EQUAL', lease: 0 },
-    ],
-    success: [{ request_delete_range: { key } }],
-  })
+/** Offers no button, because a quick second click would release the next holder. */
+function Departure({ name, lock, holder }: DepartureProps): JSX.Element {
+  return (
+    <>
+      <p role="alert">{t('placeGone', { name, lock })}</p>
+      {holder && <p>{t('heldNow', { name: nameOf(holder) })}</p>}
+    </>
+  )
+}
+
+async function placesOf({ name }: LockQueue): Promise<readonly LockPlace[]> {
+  const { queues } = await ask<LocksResponse>('api/locks', { text: name, withoutLeases: true })
+  return queues.find((queue) => queue.name === name)?.places ?? []
+}
+
+function isSamePlace(one: LockPlace, other: LockPlace): boolean {
+  const isSameKey = one.key === other.key && one.createRevision === other.createRevision
+  return isSameKey && one.lease === other.lease
+}
+
+async function contentsOf(lease: ShownLease): Promise<LeaseContents | null> {
+  return (await ask<LeaseResponse>('api/lease', { lease: idOf(lease) })).contents
+}
+
+/** A negative ID is shown with a minus sign, which BigInt accepts only before decimal digits. */
+function idOf({ id }: ShownLease): string {
+  const sign = id.startsWith('-') ? '-' : ''
+  return `${sign}${BigInt(`0x${id.slice(sign.length)}`)}`
+}
+
+function announce(text: string): void {
   pollNow()
-  if (succeeded !== true) throw new Error(t('placeChanged'))
+  showToast({ text })
 }

@@ -6,7 +6,7 @@ import { COMMON } from '../texts.ts'
 export const t = translator({
   ...COMMON,
   queues: ['Locks and elections', '锁与选举'],
-  findLock: ['Find a lock', '查找锁'],
+  findLock: ['Find a lock or a lease', '查找锁或租约'],
   noQueues: ['No locks are held.', '没有人持有锁。'],
   noOwnQueues: ['No locks among the keys that you can see.', '您能查看的键中没有锁。'],
   queuesShown: [
@@ -39,6 +39,8 @@ export const t = translator({
 
   release: ['Release', '释放'],
   revoke: ['Revoke', '撤销'],
+  releaseAndDelete: ['Release and delete {count} {count|key|keys}', '释放并删除 {count} 个键'],
+  revokeAndDelete: ['Revoke and delete {count} {count|key|keys}', '撤销并删除 {count} 个键'],
   confirmRelease: ['Release {lock}?', '释放 {lock} 吗？'],
   confirmDelete: ['Delete {key}?', '删除 {key} 吗？'],
   confirmRevoke: ['Revoke lease {lease}?', '撤销租约 {lease} 吗？'],
@@ -56,13 +58,11 @@ export const t = translator({
   released: ['Released {lock}.', '已释放 {lock}。'],
   revoked: ['Revoked lease {lease}.', '已撤销租约 {lease}。'],
   deleted: ['Deleted {key}.', '已删除 {key}。'],
-  leaseChanged: [
-    "The lease's keys have changed in the meantime, so nothing was deleted.",
-    '该租约的键在此期间已变化，因此没有删除任何内容。',
+  leaseGone: ['This lease has already ended.', '该租约已结束。'],
+  placeGone: [
+    '{name} has already left {lock}, so nothing was deleted.',
+    '{name} 已离开 {lock}，因此没有删除任何内容。',
   ],
-  placeChanged: [
-    'The key has changed in the meantime, so nothing was deleted.',
-    '该键在此期间已变化，因此没有删除任何内容。',
-  ],
+  heldNow: ['{name} holds it now.', '现在由 {name} 持有。'],
   blocked: ['blocked by a key without a lease', '被没有租约的键阻塞'],
 })

@@ -2,12 +2,15 @@
 
 import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
-import type { ServiceState } from '../../api-types.ts'
-import { fromBase64, fromText, toBase64 } from '../bytes.ts'
+import { maskSecrets } from '../../../transfer/secret-shapes.ts'
+import type { ServicesResponse, ServiceState } from '../../api-types.ts'
+import { fromBase64, fromText } from '../bytes.ts'
+import type { KeyWrite, ShownKey } from '../guarded-write.ts'
+import { readKey } from '../key-value.ts'
 import { mayWrite } from '../own-permissions.ts'
 import { ask } from '../server.ts'
 import { user } from '../session.ts'
-import { confirmChange } from '../ui/confirmation.tsx'
+import { confirmWrite, type Offer } from '../ui/write-confirmation.tsx'
 import { t } from './texts.ts'
 
 /** Lists cut a longer reason. */
@@ -49,33 +52,89 @@ function confirmDisable(name: string, instance: ServiceState, isLast: SwitchProp
         {t('lastHealthy', { service: instance.service })}
       </p>
     ) : null
-  const body = (
-    <>
-      <p>{t('disableHelp')}</p>
-      <Warning />
-      <label class="reason">
-        {t('reason')}
-        <input
-          maxLength={REASON_LENGTH_MAX}
-          autocomplete="off"
-          onInput={(event) => (reason.value = event.currentTarget.value)}
-        />
-      </label>
-    </>
-  )
-  const run = (): Promise<unknown> => {
-    const by = user.value || 'console'
-    const mark = JSON.stringify({ by, reason: reason.value, since: new Date().toISOString() })
-    return ask('v3/kv/put', { key: instance.markKey, value: toBase64(fromText(mark)) })
+  const markOf = (): string =>
+    JSON.stringify({
+      by: user.value || 'console',
+      reason: reason.value,
+      since: new Date().toISOString(),
+    })
+  const load = async (): Promise<Offer> => {
+    const { guard, current } = await readInstance(instance)
+    if (guard.revision !== 0) return nothingToDo('alreadyDisabled', current)
+    const body = (
+      <>
+        <Facts instance={current} />
+        <p>{t('disableHelp')}</p>
+        <Warning />
+        <label class="reason">
+          {t('reason')}
+          <input
+            maxLength={REASON_LENGTH_MAX}
+            autocomplete="off"
+            value={reason}
+            onInput={(event) => (reason.value = event.currentTarget.value)}
+          />
+        </label>
+      </>
+    )
+    const write = (): KeyWrite => ({ ...guard, value: fromText(markOf()) })
+    return { body, change: { action: t('disable'), state: guard, write } }
   }
-  confirmChange({ title: t('confirmDisable', { name }), body, action: t('disable'), run })
+  confirmWrite({ title: t('confirmDisable', { name }), load })
 }
 
-function confirmEnable(name: string, { markKey, host }: ServiceState): void {
-  confirmChange({
-    title: t('confirmEnable', { name }),
-    body: <p>{t(host === '' ? 'enableGoneHelp' : 'enableHelp')}</p>,
-    action: t('enable'),
-    run: () => ask('v3/kv/deleterange', { key: markKey }),
+function confirmEnable(name: string, instance: ServiceState): void {
+  const load = async (): Promise<Offer> => {
+    const { guard, current } = await readInstance(instance)
+    if (guard.revision === 0) return nothingToDo('alreadyEnabled', current)
+    const body = (
+      <>
+        <Facts instance={current} />
+        <p>{t(current?.host ? 'enableHelp' : 'enableGoneHelp')}</p>
+      </>
+    )
+    return { body, change: { action: t('enable'), state: guard, write: () => guard } }
+  }
+  confirmWrite({ title: t('confirmEnable', { name }), load })
+}
+
+/** Reads the revisions first, so that the guard fails if the state is newer than they are. */
+async function readInstance({ key, markKey }: ServiceState): Promise<{
+  readonly guard: KeyWrite
+  readonly current: ServiceState | undefined
+}> {
+  const revisionOf = async (name: string): Promise<ShownKey> => ({
+    key: fromBase64(name),
+    revision: (await readKey(fromBase64(name))).found?.modRevision ?? 0,
   })
+  const [mark, entry] = await Promise.all([revisionOf(markKey), revisionOf(key)])
+  const found = await ask<ServicesResponse>('api/services', { prefix: key })
+  const all = [...(found.disabled ?? []), ...found.instances, ...found.failing]
+  return { guard: { ...mark, related: [entry] }, current: all.find((one) => one.key === key) }
+}
+
+function nothingToDo(
+  reason: 'alreadyDisabled' | 'alreadyEnabled',
+  current: ServiceState | undefined,
+): Offer {
+  const body = (
+    <>
+      <p role="alert">{t(reason)}</p>
+      <Facts instance={current} />
+    </>
+  )
+  return { body }
+}
+
+function Facts({ instance }: { readonly instance: ServiceState | undefined }): JSX.Element {
+  const { host = '', port = 0, disabled } = instance ?? {}
+  const address = port === 0 ? host : `${host.includes(':') ? `[${host}]` : host}:${port}`
+  return (
+    <p class="quiet">
+      {host === '' ? t('notRegistered') : <code>{address}</code>}
+      {disabled && ` · ${t('isDisabled')}`}
+      {disabled?.by && ` ${t('disabledBy', { by: disabled.by })}`}
+      {disabled?.reason && <bdi>: {maskSecrets(disabled.reason)}</bdi>}
+    </p>
+  )
 }

@@ -66,6 +66,8 @@ export const t = translator({
     'The instance is not registered, so it leaves this list. If it registers again, clients will find it.',
     '该实例未登记，因此将从此列表中消失。再次登记后，客户端即可发现它。',
   ],
+  alreadyDisabled: ['Someone else has already disabled it.', '其他人已将其停用。'],
+  alreadyEnabled: ['Someone else has already enabled it.', '其他人已将其启用。'],
   enable: ['Enable', '启用'],
   passes: ['passing', '通过'],
   fails: ['failing', '未通过'],

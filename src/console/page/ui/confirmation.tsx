@@ -18,48 +18,76 @@ export interface Question {
   readonly run: () => Promise<unknown>
 }
 
-const pending = userSignal<Question | undefined>(undefined)
+export interface Prompt extends Pick<Question, 'title' | 'body'> {
+  /** Without it, the dialog only informs. */
+  readonly action?: {
+    readonly label: string
+    readonly isReady?: () => boolean
+    /** Resolves to the prompt that follows, if any. */
+    readonly run: () => Promise<Prompt | undefined>
+  }
+}
 
-export function confirmChange(question: Question): void {
-  pending.value = question
+const pending = userSignal<Prompt | undefined>(undefined)
+
+/** For users and roles, which have no revisions. Keys and leases go through `confirmWrite`. */
+export function confirmChange({ action: label, run, ...question }: Question): void {
+  showPrompt({ ...question, action: { label, run: () => run().then(() => undefined) } })
+}
+
+export function showPrompt(prompt: Prompt): void {
+  pending.value = prompt
 }
 
 export function Confirmation(): JSX.Element | null {
-  return pending.value ? <Form key={pending.value} question={pending.value} /> : null
+  return pending.value ? <Form key={pending.value} prompt={pending.value} /> : null
 }
 
-function Form({ question }: { readonly question: Question }): JSX.Element {
+function Form({ prompt }: { readonly prompt: Prompt }): JSX.Element {
+  const { title, body, action } = prompt
   const error = useSignal<unknown>(undefined)
   const isRunning = useSignal(false)
-  const close = (): void => {
-    if (pending.value === question) pending.value = undefined
+  const mayRun = (): boolean =>
+    !isRunning.value && writeBlocker.value === undefined && action?.isReady?.() !== false
+  const close = (): void => void (pending.value = undefined)
+  // The user may close the dialog while the change runs, and must still learn that it failed.
+  const replace = (next: Prompt | undefined): void => {
+    if ((pending.value ?? prompt) === prompt) pending.value = next
   }
-  const run = (): void => {
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    if (action === undefined || !mayRun()) return
     isRunning.value = true
-    question.run().then(close, (thrown: unknown) => {
+    error.value = undefined
+    action.run().then(replace, (thrown: unknown) => {
       error.value = thrown
       isRunning.value = false
+      if (pending.value !== prompt) replace({ title, body: <Problem error={thrown} /> })
     })
   }
   return (
-    <Dialog label={question.title} onClose={close}>
-      <h2>{question.title}</h2>
-      {question.body !== undefined && <div class="stack">{question.body}</div>}
-      <WriteWarning />
-      <Problem error={error.value} />
-      <p class="actions end">
-        <button type="button" autofocus onClick={close}>
-          {t('cancel')}
-        </button>
-        <button
-          type="button"
-          class="danger primary"
-          disabled={isRunning.value || writeBlocker.value !== undefined}
-          onClick={run}
-        >
-          {question.action}
-        </button>
-      </p>
+    <Dialog label={title} onClose={close}>
+      <h2>{title}</h2>
+      <form class="stack" onSubmit={submit}>
+        {body}
+        {action && <WriteWarning />}
+        <Problem error={error.value} />
+        <p class="actions end">
+          <button type="button" autofocus onClick={close}>
+            {t(action && !isRunning.value ? 'cancel' : 'close')}
+          </button>
+          {action && (
+            <button
+              class="danger primary"
+              disabled={!mayRun()}
+              // The second half of a double click must not confirm the next prompt.
+              onClick={(event) => event.detail > 1 && event.preventDefault()}
+            >
+              {action.label}
+            </button>
+          )}
+        </p>
+      </form>
     </Dialog>
   )
 }

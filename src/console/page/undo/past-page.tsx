@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import type { PastFolder, PastRequest, PastResponse } from '../../revert-types.ts'
-import { fromBase64, fromShown, shown, toBase64, type Bytes } from '../bytes.ts'
+import { folderOf, fromBase64, shown, toBase64, type Bytes } from '../bytes.ts'
 import { useLoaded } from '../loaded.ts'
 import { linkTo, parameter } from '../route.ts'
 import { ask } from '../server.ts'
@@ -20,7 +20,7 @@ import { BackButton, linkToPast, revertCount } from './undo-button.tsx'
 
 export function PastPage(): JSX.Element {
   const [folder = '', rev, at] = ['folder', 'rev', 'at'].map(parameter)
-  const name = fromShown(folder)
+  const name = folderOf(folder)
   // An unreadable number becomes 0, which the server refuses by name.
   const moment = {
     ...(rev !== undefined && { revision: Number(rev) || 0 }),
@@ -58,7 +58,12 @@ function Past({
   const now = <a href={linkTo('keys', { folder: shown(name) })}>{t('openNow')}</a>
   return (
     <Page title={t('pastOf', { name: name === '' ? t('allKeys') : shown(name) })} controls={now}>
-      <Choice key={time} name={name} time={time} />
+      <Choice
+        key={time}
+        name={name}
+        time={time}
+        revision={past?.type === 'found' ? past.revision : undefined}
+      />
       <Problem error={error.value} />
       {past === undefined ? (
         error.value === undefined && <Loading />
@@ -84,16 +89,22 @@ function Past({
 function Choice({
   name,
   time,
+  revision,
 }: {
   readonly name: Bytes
   readonly time: number | null
+  readonly revision: number | undefined
 }): JSX.Element {
   const folder = useSignal(shown(name))
-  const local = useSignal(time === null ? '' : localText(time))
+  const first = time === null ? '' : localText(time)
+  const local = useSignal(first)
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const at = Date.parse(local.value)
-    location.hash = linkToPast(fromShown(folder.value), Number.isNaN(at) ? {} : { at })
+    // The field has whole seconds, so only a time that the user has changed replaces the revision.
+    const isKept = revision !== undefined && local.value === first
+    const moment = isKept ? { rev: revision } : Number.isNaN(at) ? {} : { at }
+    location.hash = linkToPast(folderOf(folder.value), moment)
   }
   return (
     <form class="choice" onSubmit={submit}>
@@ -120,9 +131,8 @@ function Choice({
   )
 }
 
-/** Rounds up to a second, so that the time is not before the revision that it stands for. */
 function localText(time: number): string {
-  const shifted = Math.ceil(time / 1000) * 1000 - new Date(time).getTimezoneOffset() * 60_000
+  const shifted = time - new Date(time).getTimezoneOffset() * 60_000
   return new Date(shifted).toJSON()?.slice(0, 19) ?? ''
 }
 

@@ -3,21 +3,23 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
-import type { LeftKeys, PreviewResponse, RevertResponse } from '../../revert-types.ts'
+import type { LeftKeys, RevertResponse } from '../../revert-types.ts'
 import { fromBase64, shown } from '../bytes.ts'
-import { writeBlocker } from '../cluster-state.ts'
-import { isSilence } from '../server.ts'
+import { clusterName, writeBlocker } from '../cluster-state.ts'
 import { Dialog } from '../ui/dialog.tsx'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
 import { SchemaProblems, useSchemaProblems } from '../ui/schema-problems.tsx'
+import { TypedName } from '../ui/typed-name.tsx'
 import { MessageField } from '../ui/write-message.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
+import { ApplyOptions } from './apply-options.tsx'
 import { Preview, usePreview } from './preview.tsx'
+import { useRevertRun } from './revert-run.ts'
 import type { Apply, RevertTarget } from './revert-target.ts'
-import { NO_PROGRESS, revertStep, writtenCount } from './steps.ts'
+import { writtenCount } from './steps.ts'
 import { confirmText, t, textsOf } from './texts.ts'
-import { openTarget, openUndo, revertCount } from './undo-button.tsx'
+import { openTarget, openUndo } from './undo-button.tsx'
 
 const NO_ENTRIES: Apply['entries'] = []
 
@@ -34,44 +36,21 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
   const t = textsOf(target)
   const loaded = usePreview(target)
   const problems = useSchemaProblems('entries' in target ? target.entries : NO_ENTRIES)
-  const progress = useSignal<RevertResponse | undefined>(undefined)
-  const state = useSignal<'idle' | 'running' | 'stopping'>('idle')
-  const error = useSignal<unknown>(undefined)
-  const message = useSignal('')
+  const { state, progress, error, start, stop } = useRevertRun(target)
+  const message = useSignal(target.again?.message ?? '')
+  const typed = useSignal('')
+  const isMoved = useSignal(false)
   const isRunning = state.value !== 'idle'
-  useEffect(() => {
-    if (!isRunning) return undefined
-    const warn = (event: Event): void => event.preventDefault()
-    addEventListener('beforeunload', warn)
-    return () => {
-      removeEventListener('beforeunload', warn)
-      // The dialog also goes away when the user logs out.
-      if (state.peek() === 'running') state.value = 'stopping'
-    }
-  }, [isRunning])
-
-  const run = async (preview: PreviewResponse): Promise<void> => {
-    let sum = (progress.value ??= NO_PROGRESS)
-    error.value = undefined
-    state.value = 'running'
-    try {
-      while (sum.next !== null && state.peek() === 'running') {
-        sum = progress.value = await revertStep(target, preview, sum, message.value)
-        if (sum.error !== null) throw new Error(sum.error)
-      }
-    } catch (thrown) {
-      error.value = thrown
-      if (isSilence(thrown)) progress.value = { ...sum, revisions: null }
-    }
-    state.value = 'idle'
-    revertCount.value++
-  }
-
   const preview = loaded.preview.value?.next === null ? loaded.preview.value : undefined
   const count = preview === undefined ? 0 : writtenCount(preview)
   const sum = progress.value
   const canRun = preview !== undefined && count > 0 && !isRunning && sum?.next !== null
   const revisions = isRunning ? [] : (sum?.revisions ?? [])
+  const deleted = preview?.counts.delete ?? 0
+  const typedName = deleted > 0 && sum === undefined ? rootName(target) : undefined
+  const isReady = !isMoved.value && (typedName === undefined || typed.value === typedName)
+  // An undo never touches a key that changed later, so it has nothing more to offer.
+  const hasRest = sum?.next === null && sum.conflict.count > 0 && !('revisions' in target)
   const [title, detail] = headingOf(target)
   return (
     <Dialog label={title} class="wide" onClose={() => isRunning || close()}>
@@ -81,7 +60,15 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
           <code>{target.name === '' ? t('allKeys') : shown(target.name)}</code> · {detail}
         </p>
       </div>
-      {sum === undefined && 'entries' in target && <ApplyOptions target={target} />}
+      {sum === undefined && target.again && (
+        <p class="caution" role="alert">
+          {t('changedSinceShown')} {count > 0 && t('skipsChanges')}
+        </p>
+      )}
+      {sum === undefined && 'entries' in target && (
+        <ApplyOptions target={target} onEdited={(isEdited) => (isMoved.value = isEdited)} />
+      )}
+      {canRun && typedName !== undefined && <TypedName name={typedName} typed={typed} />}
       {sum === undefined ? (
         <Preview {...loaded} />
       ) : (
@@ -102,13 +89,13 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
             {t('redo')}
           </button>
         )}
+        {hasRest && (
+          <button type="button" onClick={() => openUndo({ ...target, again: undefined })}>
+            {t('reviewRest')}
+          </button>
+        )}
         {isRunning ? (
-          <button
-            key="stop"
-            type="button"
-            disabled={state.value === 'stopping'}
-            onClick={() => (state.value = 'stopping')}
-          >
+          <button key="stop" type="button" disabled={state.value === 'stopping'} onClick={stop}>
             {t('stop')}
           </button>
         ) : (
@@ -120,10 +107,11 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
           <button
             type="button"
             class="primary"
-            disabled={writeBlocker.value !== undefined || problems?.length !== 0}
-            onClick={() => void run(preview)}
+            disabled={!isReady || writeBlocker.value !== undefined || problems?.length !== 0}
+            // The second half of a double click must not confirm the next preview.
+            onClick={(event) => event.detail < 2 && start(preview, message.value)}
           >
-            {sum === undefined ? confirmText(target, count, preview.counts.delete) : t('resume')}
+            {sum === undefined ? confirmText(target, count, deleted) : t('resume')}
           </button>
         )}
       </p>
@@ -131,30 +119,10 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
   )
 }
 
-/** Choosing to prune opens the dialog again, with a preview of those deletions. */
-function ApplyOptions({ target }: { readonly target: Apply }): JSX.Element {
-  const { entries, surplus, source, notes = [] } = target
-  const kept = entries.filter(({ value }) => value !== undefined)
-  const prunes = kept.length < entries.length
-  const toggle = (): void => {
-    const deleted = prunes ? [] : surplus.map((key) => ({ key, value: undefined }))
-    openUndo({ ...target, entries: [...kept, ...deleted].sort((a, b) => (a.key < b.key ? -1 : 1)) })
-  }
-  return (
-    <>
-      {notes.map((note) => (
-        <p key={note} class="caution">
-          {note}
-        </p>
-      ))}
-      {surplus.length > 0 && (
-        <label class="check">
-          <input type="checkbox" checked={prunes} onChange={toggle} />
-          {t('prune', { count: surplus.length, source })}
-        </label>
-      )}
-    </>
-  )
+/** Returns the name to type before keys are deleted at the root, which itself may have none. */
+function rootName(target: RevertTarget): string | undefined {
+  if ('revisions' in target || target.isFolder !== true) return undefined
+  return target.name === '' ? clusterName.value : target.name === '/' ? '/' : undefined
 }
 
 function headingOf(target: RevertTarget): [title: string, detail: string] {
@@ -182,15 +150,19 @@ interface ResultProps {
 
 function Result({ target, sum, count, isRunning }: ResultProps): JSX.Element {
   const t = textsOf(target)
-  const { reverted: done, next, revisions } = sum
+  const { reverted: done, next, revisions, isInDoubt } = sum
   const isDone = next === null
   return (
     <>
-      <p class={isRunning ? undefined : isDone ? 'notice' : 'caution'} role="status">
+      <p
+        class={isRunning ? undefined : isDone && done >= count ? 'notice' : 'caution'}
+        role="status"
+      >
         {isDone
           ? t('done', { count: done })
           : t(isRunning ? 'progress' : 'stopped', { done, count })}
-        {revisions === null && done < count && ` ${t('maybeMore')}`}
+        {isInDoubt && ` ${t(isRunning ? 'findingOut' : 'maybeMore')}`}
+        {!isRunning && revisions.length > 1 && <span> {t('undoLater')}</span>}
       </p>
       {isRunning && (
         <progress
@@ -201,6 +173,7 @@ function Result({ target, sum, count, isRunning }: ResultProps): JSX.Element {
         />
       )}
       <Left reason="conflict" left={sum.conflict} />
+      <Left reason="denied" left={sum.denied} />
       <Left reason="tooLarge" left={sum.tooLarge} />
       <Left reason="badValue" left={sum.badValue} />
     </>
@@ -211,7 +184,7 @@ function Left({
   reason,
   left: { count, keys },
 }: {
-  readonly reason: 'conflict' | 'tooLarge' | 'badValue'
+  readonly reason: 'conflict' | 'denied' | 'tooLarge' | 'badValue'
   readonly left: LeftKeys
 }): JSX.Element | null {
   if (count === 0) return null

@@ -6,6 +6,8 @@ interface Keys {
   /** A key, or the prefix of a folder. */
   readonly name: Bytes
   readonly isFolder?: boolean
+  /** Set if the user has confirmed a preview that was out of date. */
+  readonly again?: { readonly message: string } | undefined
 }
 
 /** Undoes what these revisions did to the keys, and nothing else. */
@@ -28,6 +30,16 @@ export interface Apply extends Keys {
   readonly surplus: readonly Bytes[]
   /** Sentences on the source's keys that are left out, or may be misread. */
   readonly notes?: readonly string[]
+  /** A file's keys can go into another folder. */
+  readonly placement?: Placement
+  /** Reads the source again, and returns a new target if it has changed. */
+  readonly reread?: () => Promise<Apply | undefined>
+}
+
+export interface Placement {
+  /** The file's own folder, which the target's replaces. Only a file with full names has one. */
+  readonly from: Bytes | undefined
+  readonly move: (into: Bytes, from: Bytes | undefined) => Promise<Apply>
 }
 
 export type RevertTarget = Undo | Back | Apply

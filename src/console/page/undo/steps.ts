@@ -17,49 +17,53 @@ import type { Apply, RevertTarget } from './revert-target.ts'
 
 const STEP_BYTES = 1024 * 1024
 
+type Place = Pick<RevertRequest, 'base' | 'since' | 'after' | 'lease'>
+
 export const NO_PROGRESS: RevertResponse = {
   reverted: 0,
   conflict: { count: 0, keys: [] },
   tooLarge: { count: 0, keys: [] },
   badValue: { count: 0, keys: [] },
+  denied: { count: 0, keys: [] },
   revisions: [],
+  isInDoubt: false,
   error: null,
   next: '',
 }
 
-/** Yields the sum after each step. Only the last one has no `next`. */
+/** Yields the sum after each step. The last has no `next`. Changes after `base` are conflicts. */
 export async function* previewSteps(
   target: RevertTarget,
-  abort: AbortSignal,
+  abort?: AbortSignal,
+  base?: number,
 ): AsyncGenerator<PreviewResponse, void> {
   const send = (request: object) => ask<PreviewResponse>('api/preview', request, abort)
-  let sum = await askStep(send, target, {})
+  let sum = await askStep(send, target, base === undefined ? {} : { base })
   yield sum
   while (sum.next !== null) {
-    const place = { base: sum.revision, after: sum.next }
+    const place = { base: base ?? sum.revision, after: sum.next }
     sum = addPreview(sum, await askStep(send, target, place))
     yield sum
   }
 }
 
-/** Runs the step after `sum`, and returns the new sum. */
-export async function revertStep(
+export function revertStep(
   target: RevertTarget,
-  { revision: base }: PreviewResponse,
-  sum: RevertResponse,
+  place: Place,
   message: string,
 ): Promise<RevertResponse> {
-  const place = { base, after: sum.next ?? '', lease: sum.lease }
-  const send = (request: object) => write<RevertResponse>('api/revert', request, message)
-  const step = await askStep(send, target, place)
+  return askStep((request) => write<RevertResponse>('api/revert', request, message), target, place)
+}
+
+export function addStep(sum: RevertResponse, step: RevertResponse): RevertResponse {
   return {
     ...step,
     reverted: sum.reverted + step.reverted,
     conflict: addLeft(sum.conflict, step.conflict),
     tooLarge: addLeft(sum.tooLarge, step.tooLarge),
-    // A member of release 0.4.0 may answer behind the same address.
-    badValue: addLeft(sum.badValue, step.badValue ?? NO_PROGRESS.badValue),
-    revisions: sum.revisions && step.revisions && [...sum.revisions, ...step.revisions],
+    badValue: addLeft(sum.badValue, step.badValue),
+    denied: addLeft(sum.denied, step.denied),
+    revisions: [...sum.revisions, ...step.revisions],
   }
 }
 
@@ -82,7 +86,7 @@ export function differentCount({ counts }: PreviewResponse): number {
 async function askStep<Response extends { readonly next: string | null }>(
   send: (request: object) => Promise<Response>,
   target: RevertTarget,
-  place: Pick<RevertRequest, 'base' | 'after' | 'lease'>,
+  place: Place,
 ): Promise<Response> {
   const request = { ...place, key: toBase64(target.name), isFolder: target.isFolder === true }
   if ('revisions' in target) return send({ ...request, revisions: target.revisions })

@@ -8,6 +8,9 @@ const TEXTS = {
   ...COMMON,
   undoChange: ['Undo this change', '撤销此更改'],
   undoTogether: ['Undo together', '一并撤销'],
+  undoWhole: ['Undo all of it', '全部撤销'],
+  yourRevert: ['Your revert of {count} {count|key|keys}', '您还原了 {count} 个键'],
+  yourImport: ['Your import of {count} {count|key|keys}', '您导入了 {count} 个键'],
   backToValue: ['Back to this value', '回到此值'],
   putFolderBack: ['Put this folder back as it was', '将此文件夹恢复到当时的状态'],
   allKeys: ['All keys', '所有键'],
@@ -63,6 +66,20 @@ const TEXTS = {
   ],
   absentNow: ['deleted', '已删除'],
   confirm: ['Revert {count} {count|key|keys}', '还原 {count} 个键'],
+  confirmBoth: [
+    'Revert {count} {count|key|keys} and delete {deleted}',
+    '还原 {count} 个键并删除 {deleted} 个',
+  ],
+  skipsChanges: [
+    'A key that changes once more will be left as it is.',
+    '再次发生变化的键将保持不变。',
+  ],
+  findingOut: ['A response was lost. Checking what was written…', '有响应丢失，正在核实写入结果……'],
+  undoLater: ['You can also undo it later, in History.', '之后也可以在“历史”中撤销。'],
+  reviewRest: ['Review the rest', '查看其余的键'],
+  fromFolder: ['From the file’s folder', '文件中的文件夹'],
+  intoFolder: ['Into folder', '目标文件夹'],
+  preview: ['Preview', '预览'],
   progress: ['Reverted {done} of {count} {count|key|keys}…', '已还原 {done} / {count} 个键……'],
   stopped: [
     'Stopped after {done} of {count} {count|key|keys}.',
@@ -117,7 +134,6 @@ const applying = translator({
     '无需操作：所有键的值都已一致。',
   ],
   confirm: ['Write {count} {count|key|keys}', '写入 {count} 个键'],
-  confirmDeletion: ['Delete {count} {count|key|keys}', '删除 {count} 个键'],
   confirmBoth: [
     'Write {count} {count|key|keys} and delete {deleted}',
     '写入 {count} 个键并删除 {deleted} 个',
@@ -131,11 +147,11 @@ const applying = translator({
   redo: ['Undo', '撤销'],
 })
 
-/** Labels the button that starts the change. An import names its deletions. */
+/** Labels the button that starts the change of `count` keys, and names the deletions among them. */
 export function confirmText(target: RevertTarget, count: number, deleted: number): string {
-  if (!('entries' in target) || deleted === 0) return textsOf(target)('confirm', { count })
-  if (deleted === count) return applying('confirmDeletion', { count })
-  return applying('confirmBoth', { count: count - deleted, deleted })
+  if (deleted === 0) return textsOf(target)('confirm', { count })
+  if (deleted === count) return t('deleteKeys', { count })
+  return textsOf(target)('confirmBoth', { count: count - deleted, deleted })
 }
 
 export function textsOf(target: RevertTarget): typeof t {

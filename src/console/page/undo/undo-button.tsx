@@ -23,7 +23,9 @@ export function openUndo(target: RevertTarget): void {
 export function UndoButton({
   label = 'undo',
   ...target
-}: Undo & { readonly label?: 'undo' | 'undoChange' | 'undoTogether' }): JSX.Element | null {
+}: Undo & {
+  readonly label?: 'undo' | 'undoChange' | 'undoTogether' | 'undoWhole'
+}): JSX.Element | null {
   return <RevertButton target={target} text={t(label)} />
 }
 

@@ -31,6 +31,7 @@ import {
   type RevertSample,
 } from '../../revert-types.ts'
 import type { ConsoleRequest } from '../console-request.ts'
+import { ownWrite } from '../own-writes.ts'
 import { base64 } from '../prefix.ts'
 import { ResponseRoom } from '../response-room.ts'
 import { excerptOf } from './excerpt.ts'
@@ -47,6 +48,7 @@ interface ReadableStep extends Step {
   readonly neededRevision?: number
 }
 
+const SLICE_KEYS = 100
 const REFUSED_KINDS = { 'bad-value': 'badValue', 'too-large': 'tooLarge' } as const
 
 export async function previewStep(
@@ -108,7 +110,11 @@ export async function revertStep(
   call: ClientCall,
 ): Promise<RevertResponse> {
   const step = await readable(ports, request, call)
-  const allowed = step.differences.filter((difference) => !isDenied(ports, difference, call))
+  const since = request.integer('since') ?? step.revision
+  const earlier = await ownWrites(ports, step.differences, since, call)
+  const open = step.differences.filter(({ key }) => !earlier.has(key))
+  const denied = new Set(open.filter((difference) => isDenied(ports, difference, call)))
+  const allowed = open.filter((difference) => !denied.has(difference))
   const writes = new LocalWrites(ports, call)
   const markers = await markersOf(writes, request.lease('lease'))
   const hasMore = step.next !== undefined || request.flag('hasMore')
@@ -142,21 +148,44 @@ export async function revertStep(
       : reasonOf(withRoomAdvice(thrown, step))
     next = request.key('after')
   }
+  // A guard also fails if a lost attempt was still running, and won.
+  const mayHaveMissed = writes.isInDoubt || keys.conflict.length > 0
+  const own = mayHaveMissed ? await ownWrites(ports, step.differences, since, call) : earlier
   // A repeated step finds the same keys again, and must not count them twice.
   const left = (found: readonly Key[]): RevertResponse['conflict'] =>
     error === null
       ? { count: found.length, keys: found.slice(0, SAMPLES_MAX).map(base64) }
       : { count: 0, keys: [] }
   return {
-    reverted: keys.reverted.length,
-    conflict: left(keys.conflict),
+    reverted: new Set([...keys.reverted, ...own.keys()]).size,
+    conflict: left(keys.conflict.filter((key) => !own.has(key))),
     tooLarge: left(keys['too-large']),
     badValue: left(keys['bad-value']),
-    revisions: writes.isInDoubt ? null : revisions,
+    denied: left([...denied].map(({ key }) => key)),
+    revisions: [...new Set([...revisions, ...own.values()])],
+    isInDoubt: writes.isInDoubt && error !== null,
     error,
     lease: markers.lease?.toString(),
     next: next === undefined ? null : base64(next),
   }
+}
+
+/** Returns the revision of each difference that the caller has already written. */
+function ownWrites(
+  { applier, reads }: RevertPorts,
+  differences: readonly Difference[],
+  since: number,
+  call: ClientCall,
+): Promise<Map<Key, number>> {
+  return reads.run(call, async (yieldTurn) => {
+    const found = new Map<Key, number>()
+    for (const [at, { key, past }] of differences.filter(isWritten).entries()) {
+      const revision = ownWrite(applier, call, key, past?.value, since)
+      if (revision !== undefined) found.set(key, revision)
+      if (at % SLICE_KEYS === SLICE_KEYS - 1) await yieldTurn()
+    }
+    return found
+  })
 }
 
 /** Takes over the markers of the earlier steps, unless they have expired. */
@@ -185,6 +214,7 @@ export function valuesToWrite(
         store,
         [[key, value]],
         Infinity,
+        Infinity,
         yieldTurn,
         new ResponseRoom(call),
       )
@@ -208,6 +238,7 @@ function readable(
     const intervals = allowed.within(range)
     if (intervals.length === 0) throw etcdError('permission-denied')
     const revision = store.currentRevision
+    const since = request.integer('since') ?? revision
     const room = new ResponseRoom(call)
     const entries = request.entries('entries', STEP_KEYS)
     if (entries !== undefined) {
@@ -217,13 +248,15 @@ function readable(
         store,
         entries,
         request.integer('base') ?? revision,
+        since,
         yieldTurn,
         room,
       )
       return { ...step, revision, isPartial: false }
     }
     const target = targetOf(request, revision)
-    const step = await readStep(store, target, intervals, request.key('after'), yieldTurn, room)
+    const after = request.key('after')
+    const step = await readStep(store, target, intervals, after, since, yieldTurn, room)
     return { ...step, revision, isPartial: !allowed.holds(range), neededRevision: target.oldest }
   })
 }

@@ -5,13 +5,7 @@
 
 import type { Key } from '../../../base/key.ts'
 import { differenceOf, type Difference } from '../../../client/revert/differences.ts'
-import {
-  countUpTo,
-  entryAt,
-  newestMain,
-  versionAt,
-  type KeyIndex,
-} from '../../../mvcc/key-index.ts'
+import { countUpTo, entryAt, versionAt, type KeyIndex } from '../../../mvcc/key-index.ts'
 import { decodeKeyValue, type KeyValue } from '../../../mvcc/kv.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import type { Yield } from '../../../server/reads/sliced-reads.ts'
@@ -75,12 +69,13 @@ function undoneRun(
   return [entryAt(index, first).main - 1, entryAt(index, last).main]
 }
 
-/** Compares the keys of `intervals` from `from` on, until the step is full. */
+/** Compares the keys of `intervals` as at `since`, from `from` on, until the step is full. */
 export async function readStep(
   store: Store,
   target: RevertRevisions,
   intervals: readonly Interval[],
   from: Key,
+  since: number,
   yieldTurn: Yield,
   room: ResponseRoom,
 ): Promise<Step> {
@@ -99,9 +94,10 @@ export async function readStep(
     const revisions = target.revisionsOf(index)
     if (revisions === undefined) return
     const past = read(key, index, revisions[0])
-    const now = read(key, index, Infinity)
+    const until = nearestReadable(store, since)
+    const now = read(key, index, until)
     const base = revisions[1]
-    const change = newestMain(index) > base ? { reviewed: read(key, index, base) } : undefined
+    const change = hasChanged(index, base, until) ? { reviewed: read(key, index, base) } : undefined
     const difference = differenceOf(key, past, now, change)
     if (difference !== undefined) differences.push(difference)
   }
@@ -124,11 +120,12 @@ export async function readStep(
   return { differences, next: undefined }
 }
 
-/** Compares the keys of an import with the values that they should get. */
+/** Compares the keys of an import, as they were at `since`, with their new values. */
 export async function readEntries(
   store: Store,
   entries: readonly (readonly [Key, Uint8Array | undefined])[],
   base: number,
+  since: number,
   yieldTurn: Yield,
   room: ResponseRoom,
 ): Promise<Step> {
@@ -142,16 +139,28 @@ export async function readEntries(
     return record
   }
   for (const [at, [key, value]] of entries.entries()) {
-    const now = read(key, store.currentRevision)
+    const until = nearestReadable(store, since)
+    const now = read(key, until)
     const wanted = value && { key, value, createRevision: 0, modRevision: 0, version: 0, lease: 0n }
-    const [latest] = store.newestChanges({ type: 'point', key }, 1)
-    const change = (latest?.main ?? 0) > base ? { reviewed: read(key, base) } : undefined
+    const index = store.index.get(key)
+    const change =
+      index !== undefined && hasChanged(index, base, until)
+        ? { reviewed: read(key, base) }
+        : undefined
     const difference = differenceOf(key, wanted, now, change)
     if (difference !== undefined) differences.push(difference)
     if (bytes >= STEP_BYTES) return { differences, next: entries[at + 1]?.[0] }
     if (at % SLICE_KEYS === SLICE_KEYS - 1) await yieldTurn()
   }
   return { differences, next: undefined }
+}
+
+function hasChanged(index: KeyIndex, after: number, until: number): boolean {
+  return countUpTo(index, until) > countUpTo(index, after)
+}
+
+export function nearestReadable(store: Store, revision: number): number {
+  return Math.min(Math.max(revision, store.compactedRevision), store.currentRevision)
 }
 
 /** Call this in the same turn as the read, because a compaction may run in any other. */

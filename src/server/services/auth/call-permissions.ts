@@ -41,11 +41,13 @@ export type ConsolePath =
   | '/quorate.Keys/deletion'
   | '/quorate.Keys/folder'
   | '/quorate.Keys/history'
+  | '/quorate.Keys/lease'
   | '/quorate.Keys/locks'
   | '/quorate.Keys/past'
   | '/quorate.Keys/preview'
   | '/quorate.Keys/quotas'
   | '/quorate.Keys/revert'
+  | '/quorate.Keys/revoke'
   | '/quorate.Keys/schemas'
   | '/quorate.Keys/search'
   | '/quorate.Keys/services'
@@ -53,6 +55,7 @@ export type ConsolePath =
   | '/quorate.Keys/times'
   | '/quorate.Keys/traffic'
   | '/quorate.Keys/watchers'
+  | '/quorate.Keys/written'
   | '/quorate.Member/diagnosis'
   | '/quorate.Member/clients'
   | '/quorate.Member/member'
@@ -161,11 +164,13 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/quorate.Keys/deletion': 'user',
   '/quorate.Keys/folder': 'keys',
   '/quorate.Keys/history': 'keys',
+  '/quorate.Keys/lease': 'keys',
   '/quorate.Keys/locks': 'user',
   '/quorate.Keys/past': 'keys',
   '/quorate.Keys/preview': 'keys',
   '/quorate.Keys/quotas': 'keys',
   '/quorate.Keys/revert': 'keys',
+  '/quorate.Keys/revoke': 'keys',
   '/quorate.Keys/schemas': 'keys',
   '/quorate.Keys/search': 'keys',
   '/quorate.Keys/services': 'keys',
@@ -173,6 +178,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/quorate.Keys/times': 'user',
   '/quorate.Keys/traffic': 'administrator',
   '/quorate.Keys/watchers': 'keys',
+  '/quorate.Keys/written': 'keys',
   '/quorate.Member/diagnosis': 'user',
   '/quorate.Member/member': 'user',
   '/quorate.Member/memory': 'user',
