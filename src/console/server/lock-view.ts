@@ -2,13 +2,13 @@
 
 import type { LockPlace, LockQueue, LocksResponse } from '../api-types.ts'
 import type { Key } from '../../base/key.ts'
-import { TextFinder } from '../../base/text-finder.ts'
 import type { Lease } from '../../lease/lease-table.ts'
 import { leaseOf, valueOf } from '../../mvcc/kv.ts'
 import type { KeyVersion } from '../../mvcc/store.ts'
 import type { Caller } from '../../server/caller.ts'
 import type { Yield } from '../../server/reads/sliced-reads.ts'
 import type { MemberView } from '../../server/member-view.ts'
+import { CaselessFinder } from './caseless-finder.ts'
 import type { ConsoleRequest } from './console-request.ts'
 import { describeLeases, maySeeLease } from './lease-view.ts'
 import { findQueues, placesOf, turnOf } from './lock-queues.ts'
@@ -70,11 +70,11 @@ export async function viewLocks(
 
 /** Returns the leases that have the text in their ID, which is in hex, or in one of their keys. */
 async function leasesWith(text: Key, leases: readonly Lease[], yieldTurn: Yield): Promise<Lease[]> {
-  const finder = new TextFinder(text)
+  const finder = new CaselessFinder(text)
   const found: Lease[] = []
   let looked = 0
   for (const lease of leases) {
-    for (const name of [lease.id.toString(16), ...lease.keys.inOrder()]) {
+    for (const name of [lease.id.toString(16) as Key, ...lease.keys.inOrder()]) {
       if (++looked % SLICE_KEYS === 0) await yieldTurn()
       if (finder.indexIn(name) === -1) continue
       found.push(lease)
@@ -94,7 +94,7 @@ async function readQueues(
   yieldTurn: Yield,
   room: ResponseRoom,
 ): Promise<{ readonly queues: readonly FoundQueue[]; readonly queueCount: number }> {
-  const text = new TextFinder(request.key('text'))
+  const text = new CaselessFinder(request.key('text'))
   const found = await findQueues(leases, view.access.readableKeys(caller), yieldTurn)
   const matching = [...found].filter(([name, keys]) => text.indexIn(name) !== -1 && isWanted(keys))
   const longest = matching
