@@ -5,6 +5,8 @@ export interface AuthenticatedUser {
   /** Empty if the caller sent no credentials. */
   readonly user: string
   readonly authRevision: number
+  /** Set for a caller with a token. A logout of that token ends its open calls. */
+  readonly tokenId?: string
   /** Set for a company login: the wall time at which its open calls end. */
   readonly expiresMs?: number
 }

@@ -54,7 +54,9 @@ const LOGIN = {
   begin: 'Begin',
   finish: 'Finish',
   renew: 'Renew',
+  logout: 'Logout',
   changepw: 'ChangePassword',
+  passwordless: 'Passwordless',
 }
 
 const ELECTION = {

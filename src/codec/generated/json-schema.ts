@@ -660,6 +660,8 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [1, 'issuer', 'string'],
     [2, 'refresh_token', 'string'],
   ],
+  'loginpb.LogoutRequest': [[1, 'token', 'string']],
+  'loginpb.LogoutResponse': [],
   'loginpb.OwnPasswordRequest': [
     [1, 'name', 'string'],
     [2, 'old_password', 'string'],
@@ -955,6 +957,7 @@ export const METHOD_TYPES: Readonly<Record<string, readonly [string, string]>> =
   '/loginpb.Login/Begin': ['loginpb.BeginRequest', 'loginpb.BeginResponse'],
   '/loginpb.Login/Finish': ['loginpb.FinishRequest', 'loginpb.IssuedTokens'],
   '/loginpb.Login/Renew': ['loginpb.RenewRequest', 'loginpb.IssuedTokens'],
+  '/loginpb.Login/Logout': ['loginpb.LogoutRequest', 'loginpb.LogoutResponse'],
   '/loginpb.Login/ChangePassword': ['loginpb.OwnPasswordRequest', 'loginpb.OwnPasswordResponse'],
   '/loginpb.Login/Passwordless': ['loginpb.PasswordlessRequest', 'loginpb.PasswordlessResponse'],
   '/standbypb.Standby/Status': ['standbypb.StatusRequest', 'standbypb.StandbyStatus'],

@@ -33,6 +33,11 @@ export const LoginService = {
     codec: { decode: decodeRenewRequest, encode: encodeIssuedTokens },
     client: { encode: encodeRenewRequest, decode: decodeIssuedTokens },
   },
+  logout: {
+    path: '/loginpb.Login/Logout',
+    codec: { decode: decodeLogoutRequest, encode: encodeLogoutResponse },
+    client: { encode: encodeLogoutRequest, decode: decodeLogoutResponse },
+  },
   changePassword: {
     path: '/loginpb.Login/ChangePassword',
     codec: { decode: decodeOwnPasswordRequest, encode: encodeOwnPasswordResponse },
@@ -617,6 +622,93 @@ export function encodeIssuedTokens(message: IssuedTokensInput): Uint8Array {
   const size = sizeOfIssuedTokens(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeIssuedTokens(buffer, size, message))
+}
+
+export interface LogoutRequest {
+  readonly token: string
+}
+
+export interface LogoutRequestInput {
+  token?: string | undefined
+}
+
+export function readLogoutRequest(reader: Reader): LogoutRequest {
+  let token = ''
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        token = reader.string()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { token }
+}
+
+export function sizeOfLogoutRequest(message: LogoutRequestInput): number {
+  const { token } = message
+  let size = 0
+  if (token !== undefined && token.length !== 0) {
+    size += 1 + sizeOfString(token)
+  }
+  return size
+}
+
+export function writeLogoutRequest(
+  buffer: Buffer,
+  end: number,
+  message: LogoutRequestInput,
+): number {
+  const { token } = message
+  let pos = end
+  if (token !== undefined && token.length !== 0) {
+    pos = writeString(buffer, pos, token)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeLogoutRequest(bytes: Uint8Array): LogoutRequest {
+  return readLogoutRequest(new Reader(bytes))
+}
+
+export function encodeLogoutRequest(message: LogoutRequestInput): Uint8Array {
+  const size = sizeOfLogoutRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeLogoutRequest(buffer, size, message))
+}
+
+export type LogoutResponse = Readonly<Record<never, never>>
+
+export type LogoutResponseInput = Readonly<Record<never, never>>
+
+export function readLogoutResponse(reader: Reader): LogoutResponse {
+  while (reader.pos < reader.end) reader.skip(reader.tag())
+  return {}
+}
+
+export function sizeOfLogoutResponse(_message: LogoutResponseInput): number {
+  return 0
+}
+
+export function writeLogoutResponse(
+  _buffer: Buffer,
+  end: number,
+  _message: LogoutResponseInput,
+): number {
+  return end
+}
+
+export function decodeLogoutResponse(bytes: Uint8Array): LogoutResponse {
+  return readLogoutResponse(new Reader(bytes))
+}
+
+export function encodeLogoutResponse(message: LogoutResponseInput): Uint8Array {
+  const size = sizeOfLogoutResponse(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeLogoutResponse(buffer, size, message))
 }
 
 export interface OwnPasswordRequest {

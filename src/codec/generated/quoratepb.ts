@@ -983,18 +983,21 @@ export interface Login {
   readonly name: string
   readonly tokenHash: Uint8Array
   readonly credentialRevision: number
+  readonly logout: Logout | undefined
 }
 
 export interface LoginInput {
   name?: string | undefined
   tokenHash?: Uint8Array | undefined
   credentialRevision?: number | undefined
+  logout?: LogoutInput | undefined
 }
 
 export function readLogin(reader: Reader): Login {
   let name = ''
   let tokenHash: Uint8Array = NO_BYTES
   let credentialRevision = 0
+  let logout: Logout | undefined
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1007,15 +1010,21 @@ export function readLogin(reader: Reader): Login {
       case 0x18:
         credentialRevision = reader.uint64()
         break
+      case 0x22: {
+        const outer = reader.enter()
+        logout = readLogout(reader)
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
   }
-  return { name, tokenHash, credentialRevision }
+  return { name, tokenHash, credentialRevision, logout }
 }
 
 export function sizeOfLogin(message: LoginInput): number {
-  const { name, tokenHash, credentialRevision } = message
+  const { name, tokenHash, credentialRevision, logout } = message
   let size = 0
   if (name !== undefined && name.length !== 0) {
     size += 1 + sizeOfString(name)
@@ -1026,12 +1035,22 @@ export function sizeOfLogin(message: LoginInput): number {
   if (credentialRevision !== undefined && credentialRevision !== 0) {
     size += 1 + sizeOfInt(credentialRevision)
   }
+  if (logout !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfLogout(logout))
+  }
   return size
 }
 
 export function writeLogin(buffer: Buffer, end: number, message: LoginInput): number {
-  const { name, tokenHash, credentialRevision } = message
+  const { name, tokenHash, credentialRevision, logout } = message
   let pos = end
+  if (logout !== undefined) {
+    {
+      const start = writeLogout(buffer, pos, logout)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x22
+    }
+  }
   if (credentialRevision !== undefined && credentialRevision !== 0) {
     pos = writeInt(buffer, pos, credentialRevision)
     buffer[--pos] = 0x18
@@ -1055,6 +1074,84 @@ export function encodeLogin(message: LoginInput): Uint8Array {
   const size = sizeOfLogin(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeLogin(buffer, size, message))
+}
+
+export interface Logout {
+  readonly tokenId: string
+  readonly user: string
+  readonly expiresMs: number
+}
+
+export interface LogoutInput {
+  tokenId?: string | undefined
+  user?: string | undefined
+  expiresMs?: number | undefined
+}
+
+export function readLogout(reader: Reader): Logout {
+  let tokenId = ''
+  let user = ''
+  let expiresMs = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        tokenId = reader.string()
+        break
+      case 0x12:
+        user = reader.string()
+        break
+      case 0x18:
+        expiresMs = reader.uint64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { tokenId, user, expiresMs }
+}
+
+export function sizeOfLogout(message: LogoutInput): number {
+  const { tokenId, user, expiresMs } = message
+  let size = 0
+  if (tokenId !== undefined && tokenId.length !== 0) {
+    size += 1 + sizeOfString(tokenId)
+  }
+  if (user !== undefined && user.length !== 0) {
+    size += 1 + sizeOfString(user)
+  }
+  if (expiresMs !== undefined && expiresMs !== 0) {
+    size += 1 + sizeOfInt(expiresMs)
+  }
+  return size
+}
+
+export function writeLogout(buffer: Buffer, end: number, message: LogoutInput): number {
+  const { tokenId, user, expiresMs } = message
+  let pos = end
+  if (expiresMs !== undefined && expiresMs !== 0) {
+    pos = writeInt(buffer, pos, expiresMs)
+    buffer[--pos] = 0x18
+  }
+  if (user !== undefined && user.length !== 0) {
+    pos = writeString(buffer, pos, user)
+    buffer[--pos] = 0x12
+  }
+  if (tokenId !== undefined && tokenId.length !== 0) {
+    pos = writeString(buffer, pos, tokenId)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeLogout(bytes: Uint8Array): Logout {
+  return readLogout(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodeLogout(message: LogoutInput): Uint8Array {
+  const size = sizeOfLogout(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeLogout(buffer, size, message))
 }
 
 export interface LeaseRevocation {

@@ -45,6 +45,8 @@ const READING: ReadonlySet<string> = new Set([
   'login/issuers',
   'login/begin',
   'login/finish',
+  'login/logout',
+  'login/passwordless',
 ])
 
 /** The calls of the console's own API that write. */

@@ -8,6 +8,7 @@
 
 import { assert } from '../../base/assert.ts'
 import { AuthStore } from '../../auth/auth-store.ts'
+import { Logouts } from '../../auth/logouts.ts'
 import type { StandbyStatusInput } from '../../codec/generated/standbypb.ts'
 import type { LeaseTable } from '../../lease/lease-table.ts'
 import type { Commit, Store } from '../../mvcc/store.ts'
@@ -47,6 +48,7 @@ export class Applier {
   readonly membership: Membership
   readonly alarms: Alarms
   readonly auth: AuthStore
+  readonly logouts: Logouts
   readonly standby: Standby
   readonly repositories: KnownRepositories
   readonly stamps = new RevisionStamps()
@@ -75,6 +77,7 @@ export class Applier {
     this.membership = new Membership(checkpoint.clusterId, checkpoint.membership)
     this.alarms = new Alarms(checkpoint.alarms)
     this.auth = new AuthStore(checkpoint.auth)
+    this.logouts = new Logouts(checkpoint.logouts)
     this.standby = new Standby(checkpoint.standby, checkpoint.wasStandby)
     this.repositories = new KnownRepositories(checkpoint.places)
     this.stamps.adopt(checkpoint.stamps ?? [], checkpoint.revision)
@@ -94,6 +97,7 @@ export class Applier {
       membership: this.membership,
       alarms: this.alarms,
       auth: this.auth,
+      logouts: this.logouts,
       standby: this.standby,
       repositories: this.repositories,
       sweptKeysMin,
@@ -186,6 +190,7 @@ export class Applier {
     this.membership.adopt(checkpoint.membership)
     this.alarms.adopt(checkpoint.alarms)
     this.auth.adopt(checkpoint.auth)
+    this.logouts.adopt(checkpoint.logouts)
     this.standby.state = checkpoint.standby
     this.standby.hasEnded = checkpoint.wasStandby === true
     this.repositories.list = checkpoint.places ?? []
@@ -241,6 +246,7 @@ export class Applier {
       leases: this.leases.state(),
       auth: this.auth.state(),
       installed: false,
+      ...(this.logouts.list.length > 0 && { logouts: this.logouts.list }),
       ...(this.standby.hasEnded && { wasStandby: true }),
       ...(this.repositories.list.length > 0 && { places: this.repositories.list }),
     } as const

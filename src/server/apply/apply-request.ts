@@ -3,6 +3,7 @@
  * on every member: see applier.ts.
  */
 
+import type { Logouts } from '../../auth/logouts.ts'
 import { AssertionError } from '../../base/assert.ts'
 import type { Lease } from '../../lease/lease-table.ts'
 import type { Entry } from '../../raft/types.ts'
@@ -40,6 +41,7 @@ import { appendCost, requestCost, type GrowingRequest } from './quota.ts'
 export interface ReplicatedState extends StandbyParts {
   readonly membership: Membership
   readonly alarms: Alarms
+  readonly logouts: Logouts
   readonly repositories: KnownRepositories
 }
 
@@ -86,6 +88,9 @@ function execute(
       return done(state, {})
     case 'standby':
       return changeStandby(state, request.value, entry)
+    case 'login':
+      if (request.value.logout !== undefined) state.logouts.add(request.value.logout, timeMs)
+      return changeAuth(state, request, entry)
     default:
       return changeAuth(state, request, entry)
   }

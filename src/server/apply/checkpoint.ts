@@ -6,6 +6,7 @@
 import { pack, unpack } from 'msgpackr'
 import { assert } from '../../base/assert.ts'
 import { INITIAL_AUTH_STATE, isAuthState, type AuthState } from '../../auth/auth-state.ts'
+import { isLogout, type Logout } from '../../auth/logouts.ts'
 import type { MemberAddresses, SourceRecord } from '../../codec/generated/standbypb.ts'
 import type { LeaseState } from '../../lease/lease-table.ts'
 import {
@@ -61,6 +62,8 @@ export interface Checkpoint {
   readonly wasStandby?: boolean
   /** Absent without --backup-to. */
   readonly places?: readonly KnownRepository[]
+  /** Absent until the first logout. */
+  readonly logouts?: readonly Logout[]
   /** The revisions' stamps, in a snapshot or after a restore. A member saves its own in files. */
   readonly stamps?: readonly StampBlock[]
 }
@@ -173,6 +176,7 @@ function isCheckpoint(value: Fields<Checkpoint>): boolean {
     isListOf<LeaseState>(value.leases, isLease) &&
     isAuthState(value.auth) &&
     [value.installed, value.wasStandby ?? false, value.leaving ?? false].every(isFlag) &&
+    isListOf(value.logouts ?? [], isLogout) &&
     isListOf(value.places ?? [], isKnownRepository) &&
     (value.stamps === undefined || isListOf(value.stamps, isStampBlock)) &&
     (value.joinedPeers === undefined ||

@@ -218,6 +218,7 @@ function newAuthentication(
     headers,
     readIndex,
     audit,
+    logouts: applier.logouts,
     replayTo,
     appliedIndex: () => applier.appliedIndex,
     onPermissionsChanged: () => watch.onPermissionsChanged(),

@@ -1,5 +1,5 @@
 /**
- * The audit log: one line for each login, rejection and administrative call. A line names the user,
+ * The audit log: one line for each login, logout, rejection and administrative call. A line names the user,
  * the address and the call, and never contains a password, token or value.
  */
 
@@ -34,6 +34,10 @@ export class AuditLog {
     const fields = { user: user.slice(0, NAME_MAX), 'remote-addr': peerAddress }
     if (error === undefined) this.#logger?.info('login', { ...fields, ...(issuer && { issuer }) })
     else this.#logger?.warn('login refused', { ...fields, reason: error })
+  }
+
+  onLogout(user: string, peerAddress: string): void {
+    this.#logger?.info('logout', { user: user.slice(0, NAME_MAX), 'remote-addr': peerAddress })
   }
 
   /** Logs a user's attempt to change their own password. */

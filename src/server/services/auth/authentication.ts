@@ -5,6 +5,7 @@ import type { CallContext } from '../../../rpc/engine.ts'
 import { DEFAULT_AUTH_SETTINGS } from '../../../config/auth-settings.ts'
 import type { MemberOptions } from '../../../config/server-options.ts'
 import type { Identity } from '../../../auth/identity.ts'
+import type { Logouts } from '../../../auth/logouts.ts'
 import { problemWithIdentity } from '../../apply/permission-check.ts'
 import { IdentifiedCall } from '../../caller.ts'
 import { etcdError } from '../../errors.ts'
@@ -15,9 +16,10 @@ import { AuthService, type AuthServiceParts } from './auth-service.ts'
 import { Authenticator, type Tokens } from './authenticator.ts'
 import { JwtTokens } from './jwt-tokens.ts'
 import { LoginAttempts } from './login-attempts.ts'
+import { LoginCalls } from './login-calls.ts'
+import { logoutMethod } from './logout.ts'
 import { browserMethods } from './oidc/browser-service.ts'
 import { CompanyLogins } from './oidc/company-logins.ts'
-import { ExpiringCalls } from './oidc/expiring-calls.ts'
 import { PasswordCheck } from './password-check.ts'
 import { PasswordThreads } from './password-threads.ts'
 import { SimpleTokens } from './simple-tokens.ts'
@@ -26,6 +28,7 @@ export interface AuthenticationParts extends Pick<
   AuthServiceParts,
   'auth' | 'proposer' | 'store' | 'headers' | 'readIndex' | 'audit'
 > {
+  readonly logouts: Logouts
   readonly appliedIndex: () => number
   /** The log's last index when this process started. */
   readonly replayTo: number
@@ -40,12 +43,12 @@ export class Authentication {
   readonly #authenticator: Authenticator
   readonly #guard: AccessGuard
   readonly #methods: () => ServiceMethod[]
-  /** Both are undefined without `--oidc-issuers`. */
+  readonly #calls: LoginCalls
+  /** Undefined without `--oidc-issuers`. */
   readonly #company: CompanyLogins | undefined
-  readonly #expiring: ExpiringCalls | undefined
 
   constructor(parts: AuthenticationParts, options: MemberOptions) {
-    const { auth, audit, store, proposer, headers, readIndex } = parts
+    const { auth, logouts, audit, store, proposer, headers, readIndex } = parts
     const { clock, wallMs, logger, auth: settings = DEFAULT_AUTH_SETTINGS } = options
     this.#parts = parts
     this.#passwords = options.passwords ?? new PasswordThreads(settings.bcryptCost)
@@ -53,14 +56,14 @@ export class Authentication {
     const tokens: Tokens =
       settings.tokens.type === 'simple'
         ? { type: 'simple', tokens: this.#simpleTokens }
-        : { type: 'jwt', tokens: new JwtTokens(settings.tokens, wallMs) }
+        : { type: 'jwt', tokens: new JwtTokens(settings.tokens, wallMs, logouts) }
     const { appliedIndex } = parts
     const awaitRead = (): Promise<void> => this.#awaitRead()
     if (settings.issuers.length > 0) {
-      const ports = { auth, awaitRead, clock, wallMs, logger }
+      const ports = { auth, logouts, awaitRead, clock, wallMs, logger }
       this.#company = new CompanyLogins(settings.issuers, ports)
-      this.#expiring = new ExpiringCalls(wallMs)
     }
+    this.#calls = new LoginCalls(wallMs)
     const company = this.#company
     this.#authenticator = new Authenticator(
       { auth, tokens, company, audit, appliedIndex, awaitRead },
@@ -81,8 +84,19 @@ export class Authentication {
       passwordCheck,
       company,
     })
-    this.#methods = () => [...service.methods(), ...browserMethods({ company, audit, wallMs })]
+    const authenticator = this.#authenticator
+    this.#methods = () => [
+      ...service.methods(),
+      ...browserMethods({ company, audit, wallMs }),
+      logoutMethod({ logouts, authenticator, tokens, proposer, audit, wallMs, awaitRead }),
+    ]
     this.#listen(auth)
+    logouts.observe((tokenIds) => {
+      tokens.tokens.forget(tokenIds)
+      company?.forget(tokenIds)
+      // Cutting a call runs its service's cleanup, which may propose, so it waits for the applier.
+      queueMicrotask(() => this.#calls.end(tokenIds))
+    })
   }
 
   methods(): ServiceMethod[] {
@@ -91,8 +105,7 @@ export class Authentication {
 
   /** Wraps a method with the permission check. */
   guard(method: ServiceMethod): ServiceMethod {
-    const checked = this.#guard.guard(method)
-    const guarded = this.#expiring?.guard(checked) ?? checked
+    const guarded = this.#calls.guard(this.#guard.guard(method))
     if (guarded.kind !== 'bidi') return guarded
     const handle: typeof guarded.handle = (requests, responses, call) =>
       guarded.handle(this.#authenticator.extendingToken(requests, call), responses, call)
@@ -128,14 +141,14 @@ export class Authentication {
 
   /** Whether there are simple tokens or calls of company logins, which need ticks to expire. */
   get hasTokens(): boolean {
-    return this.#simpleTokens.size > 0 || (this.#expiring?.size ?? 0) > 0
+    return this.#simpleTokens.size > 0 || this.#calls.isTimed
   }
 
   /** Runs on every heartbeat. */
   tick(): void {
     this.#simpleTokens.tick()
     this.#company?.tick()
-    this.#expiring?.tick()
+    this.#calls.tick()
   }
 
   stop(): void {

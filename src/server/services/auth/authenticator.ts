@@ -53,17 +53,21 @@ export class Authenticator {
    */
   identify(context: CallContext): Identity | Promise<Identity> {
     const token = tokenOf(context)
-    if (token !== undefined) {
-      const identity = this.#identityBy(token)
-      const isKnown = identity !== INVALID_TOKEN_IDENTITY && identity !== ANONYMOUS
-      if (isKnown) return identity
-      return this.#isTooEarlyFor(token)
-        ? this.#identifyLater(token, context)
-        : this.#tryIssuers(identity, token, context)
-    }
+    if (token !== undefined) return this.identifyToken(token, context)
     if (!this.#auth.enabled) return ANONYMOUS
     const name = this.#usesCertificates ? context.certificateName : undefined
-    return name === undefined ? ANONYMOUS : this.#userNow(name)
+    if (name === undefined) return ANONYMOUS
+    // A password change does not affect certificates, so they have the current auth revision.
+    return { type: 'client', user: name, authRevision: this.#auth.revision }
+  }
+
+  identifyToken(token: string, context: CallContext): Identity | Promise<Identity> {
+    const identity = this.#identityBy(token)
+    const isKnown = identity !== INVALID_TOKEN_IDENTITY && identity !== ANONYMOUS
+    if (isKnown) return identity
+    return this.#isTooEarlyFor(token)
+      ? this.#identifyLater(token, context)
+      : this.#tryIssuers(identity, token, context)
   }
 
   /** Counts each request of a stream, such as the renewal of a lease, as a use of its token. */
@@ -74,7 +78,7 @@ export class Authenticator {
     return {
       onMessage: (listener) =>
         requests.onMessage((request) => {
-          tokens.tokens.userOf(token)
+          tokens.tokens.loginOf(token)
           listener(request)
         }),
       onEnd: (listener) => requests.onEnd(listener),
@@ -123,19 +127,14 @@ export class Authenticator {
     const issued = company?.identityOf(token)
     if (issued !== undefined) return issued
     if (tokens.type === 'simple') {
-      const user = tokens.tokens.userOf(token)
-      return user === undefined ? INVALID_TOKEN_IDENTITY : this.#userNow(user)
+      const login = tokens.tokens.loginOf(token)
+      if (login === undefined) return INVALID_TOKEN_IDENTITY
+      // A password change removes simple tokens, so they have the current auth revision.
+      const { user, tokenId } = login
+      return { type: 'client', user, authRevision: this.#auth.revision, tokenId }
     }
     const claims = tokens.tokens.userOf(token)
     return claims === undefined ? INVALID_TOKEN_IDENTITY : { type: 'client', ...claims }
-  }
-
-  /**
-   * Uses the current auth revision: a password change already invalidates simple tokens, and does
-   * not affect certificates.
-   */
-  #userNow(user: string): Identity {
-    return { type: 'client', user, authRevision: this.#auth.revision }
   }
 }
 

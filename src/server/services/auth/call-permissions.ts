@@ -131,6 +131,8 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/loginpb.Login/Begin': 'nobody',
   '/loginpb.Login/Finish': 'nobody',
   '/loginpb.Login/Renew': 'nobody',
+  // The request carries the token.
+  '/loginpb.Login/Logout': 'nobody',
   // The request carries the old password.
   '/loginpb.Login/ChangePassword': 'nobody',
   '/loginpb.Login/Passwordless': 'administrator',

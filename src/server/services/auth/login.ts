@@ -78,7 +78,7 @@ async function newToken(
     throw new StatusError(STATUS.UNKNOWN, 'auth: token signing attempted with verify-only key')
   }
   const { secret, hash: tokenHash } = SimpleTokens.create()
-  const value = { name, tokenHash, credentialRevision }
+  const value = { name, tokenHash, credentialRevision, logout: undefined }
   const outcome = await proposer.propose<{ readonly index: number }>(
     { case: 'login', value },
     SERVER,

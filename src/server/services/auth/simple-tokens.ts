@@ -11,6 +11,7 @@
 
 import { createHash, randomBytes } from 'node:crypto'
 import type { Clock } from '../../../base/ports.ts'
+import { tokenIdOf } from './token-id.ts'
 
 const SECRET_BYTES = 24
 /** Above this, the token that has been unused longest is evicted, and its client logs in again. */
@@ -24,9 +25,12 @@ export interface NewToken {
   readonly hash: Uint8Array
 }
 
-interface KnownToken {
-  readonly hash: string
+export interface SimpleLogin {
+  readonly tokenId: string
   readonly user: string
+}
+
+interface KnownToken extends SimpleLogin {
   readonly index: number
   expiresMs: number
   /** When it last moved to the end of the map. */
@@ -36,10 +40,10 @@ interface KnownToken {
 }
 
 export class SimpleTokens {
+  readonly ttlMs: number
   readonly #clock: Clock
-  readonly #ttlMs: number
   /** Least recently used first, to within a second. */
-  readonly #byHash = new Map<string, KnownToken>()
+  readonly #byId = new Map<string, KnownToken>()
   /** Tokens that clients have presented, so that later lookups need no hashing. */
   readonly #byText = new Map<string, KnownToken>()
 
@@ -49,31 +53,31 @@ export class SimpleTokens {
 
   constructor(clock: Clock, ttlMs: number) {
     this.#clock = clock
-    this.#ttlMs = ttlMs
+    this.ttlMs = ttlMs
     this.#nowMs = clock.nowMs()
   }
 
   get size(): number {
-    return this.#byHash.size
+    return this.#byId.size
   }
 
   /** Creates a secret whose hash is to be proposed. The entry's index completes the token. */
   static create(): NewToken {
     const secret = randomBytes(SECRET_BYTES).toString('base64url')
-    return { secret, hash: hashOf(secret) }
+    return { secret, hash: createHash('sha256').update(secret).digest() }
   }
 
   /** Records an applied login, whichever member proposed it. */
   add(user: string, hash: Uint8Array, index: number): void {
-    if (this.#byHash.size >= TOKENS_MAX) {
-      const [oldest] = this.#byHash.values()
+    if (this.#byId.size >= TOKENS_MAX) {
+      const [oldest] = this.#byId.values()
       if (oldest !== undefined) this.#delete(oldest)
     }
-    const key = Buffer.from(hash).toString('latin1')
+    const key = Buffer.from(hash).toString('base64url')
     this.#nowMs = this.#clock.nowMs()
-    const expiresMs = this.#nowMs + this.#ttlMs
-    this.#byHash.set(key, {
-      hash: key,
+    const expiresMs = this.#nowMs + this.ttlMs
+    this.#byId.set(key, {
+      tokenId: key,
       user,
       index,
       expiresMs,
@@ -83,27 +87,34 @@ export class SimpleTokens {
   }
 
   /** Extends the token's life. Returns undefined for an unknown or expired token. */
-  userOf(text: string): string | undefined {
+  loginOf(text: string): SimpleLogin | undefined {
     const token = this.#byText.get(text) ?? this.#find(text)
     if (token === undefined) return undefined
     if (this.#nowMs >= token.expiresMs) {
       this.#delete(token)
       return undefined
     }
-    token.expiresMs = this.#nowMs + this.#ttlMs
+    token.expiresMs = this.#nowMs + this.ttlMs
     // Moving it on every call would cost more than the lookup.
     if (this.#nowMs - token.movedMs >= MOVE_MS) {
       token.movedMs = this.#nowMs
-      this.#byHash.delete(token.hash)
-      this.#byHash.set(token.hash, token)
+      this.#byId.delete(token.tokenId)
+      this.#byId.set(token.tokenId, token)
     }
-    return token.user
+    return token
   }
 
   /** Invalidates the tokens of one user, or of all users. */
   end(user: string | undefined): void {
-    for (const token of this.#byHash.values()) {
+    for (const token of this.#byId.values()) {
       if (user === undefined || token.user === user) this.#delete(token)
+    }
+  }
+
+  forget(tokenIds: ReadonlySet<string>): void {
+    for (const tokenId of tokenIds) {
+      const token = this.#byId.get(tokenId)
+      if (token !== undefined) this.#delete(token)
     }
   }
 
@@ -112,14 +123,13 @@ export class SimpleTokens {
     const nowMs = (this.#nowMs = this.#clock.nowMs())
     if (nowMs < this.#cleanAtMs) return
     this.#cleanAtMs = nowMs + CLEAN_MS
-    for (const token of this.#byHash.values()) if (nowMs >= token.expiresMs) this.#delete(token)
+    for (const token of this.#byId.values()) if (nowMs >= token.expiresMs) this.#delete(token)
   }
 
   #find(text: string): KnownToken | undefined {
     const index = indexOf(text)
     if (index === undefined) return undefined
-    const hash = hashOf(text.slice(0, text.indexOf('.'))).toString('latin1')
-    const token = this.#byHash.get(hash)
+    const token = this.#byId.get(tokenIdOf(text))
     if (token?.index !== index) return undefined
     token.text = text
     this.#byText.set(text, token)
@@ -127,7 +137,7 @@ export class SimpleTokens {
   }
 
   #delete(token: KnownToken): void {
-    this.#byHash.delete(token.hash)
+    this.#byId.delete(token.tokenId)
     if (token.text !== undefined) this.#byText.delete(token.text)
   }
 }
@@ -136,8 +146,4 @@ export class SimpleTokens {
 export function indexOf(text: string): number | undefined {
   const match = /^[\w-]+\.([1-9]\d{0,15})$/.exec(text)
   return match === null ? undefined : Number(match[1])
-}
-
-function hashOf(secret: string): Buffer {
-  return createHash('sha256').update(secret).digest()
 }

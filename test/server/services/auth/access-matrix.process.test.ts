@@ -125,6 +125,7 @@ const ROWS: readonly Row[] = [
   ['loginpb.Login/Begin', {}, ANYBODY],
   ['loginpb.Login/Finish', {}, ANYBODY],
   ['loginpb.Login/Renew', {}, ANYBODY],
+  ['loginpb.Login/Logout', {}, ANYBODY],
   ['loginpb.Login/ChangePassword', {}, ANYBODY],
   ['loginpb.Login/Passwordless', {}, ROOT],
   ['historypb.History/RevisionAt', {}, ANY_USER],

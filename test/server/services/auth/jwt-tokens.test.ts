@@ -83,9 +83,10 @@ function keyFileOf(method: JwtMethod): string {
 
 const NOW_MS = 1_797_607_000_000
 const ann = { user: 'ann', authRevision: 7 }
+const annWithToken = { ...ann, tokenId: expect.any(String) }
 
 async function loaded(settings: JwtSettings, wallMs = () => NOW_MS): Promise<JwtTokens> {
-  const tokens = new JwtTokens(settings, wallMs)
+  const tokens = new JwtTokens(settings, wallMs, new Set())
   await tokens.loaded
   return tokens
 }
@@ -110,11 +111,11 @@ test.each(methods)('%s: a token carries its user and revision until it expires',
   const parts = [header, claims].map((part) => Buffer.from(part, 'base64url').toString())
   expect(parts).toEqual([
     `{"alg":"${method}","typ":"JWT"}`,
-    '{"exp":1797607600,"revision":7,"username":"ann"}',
+    expect.stringMatching(/^{"exp":1797607600,"jti":"[\w-]{16}","revision":7,"username":"ann"}$/),
   ])
   // A new instance verifies it, so nothing is cached.
-  expect((await loaded(settings)).userOf(token)).toEqual(ann)
-  expect(tokens.userOf(token)).toEqual(ann)
+  expect((await loaded(settings)).userOf(token)).toEqual(annWithToken)
+  expect(tokens.userOf(token)).toEqual(annWithToken)
   const other = Buffer.from('{"exp":1797607600,"revision":7,"username":"root"}').toString(
     'base64url',
   )
@@ -145,7 +146,7 @@ test('rejects a token with missing or mistyped claims', async () => {
   const settings = settingsOf('jwt,sign-method=HS256,priv-key=secret')
   const tokens = await loaded(settings)
   const good = { exp: 1_797_609_999, revision: 7, username: 'ann' }
-  expect(tokens.userOf(signed(good))).toEqual(ann)
+  expect(tokens.userOf(signed(good))).toEqual(annWithToken)
   for (const wrong of [
     { revision: undefined },
     { revision: '7' },
@@ -172,7 +173,7 @@ test.each([
 ])('a token signed elsewhere with %j is valid: %s', async (times, isValid) => {
   const tokens = await loaded(settingsOf('jwt,sign-method=HS256,priv-key=secret'))
   const token = signed({ revision: 7, username: 'ann', ...times })
-  expect(tokens.userOf(token)).toEqual(isValid ? ann : undefined)
+  expect(tokens.userOf(token)).toEqual(isValid ? annWithToken : undefined)
 })
 
 test('a token that is not yet valid is accepted once its time has come', async () => {
@@ -181,15 +182,15 @@ test('a token that is not yet valid is accepted once its time has come', async (
   const token = signed({ revision: 7, username: 'ann', nbf: NOW_MS / 1000 + 1 })
   expect(tokens.userOf(token)).toBeUndefined()
   nowMs += 1000
-  expect(tokens.userOf(token)).toEqual(ann)
+  expect(tokens.userOf(token)).toEqual(annWithToken)
 })
 
 test.each(['binary secret', 'rsa.key', 'rsa.pub', 'rsa.jwk'])(
   '%s is used as the secret byte for byte',
   async (file) => {
     const tokens = await loaded(settingsOf(`jwt,sign-method=HS256,priv-key=${file}`))
-    expect(tokens.userOf(signed({ revision: 7, username: 'ann' }, file))).toEqual(ann)
-    expect(tokens.userOf((await tokens.issue(ann)) ?? '')).toEqual(ann)
+    expect(tokens.userOf(signed({ revision: 7, username: 'ann' }, file))).toEqual(annWithToken)
+    expect(tokens.userOf((await tokens.issue(ann)) ?? '')).toEqual(annWithToken)
   },
 )
 
@@ -197,7 +198,7 @@ test.each(['ES256,priv-key=explicit-curve.key', 'RS256,priv-key=windows.key'])(
   'signs with %s',
   async (options) => {
     const tokens = await loaded(settingsOf(`jwt,sign-method=${options}`))
-    expect(tokens.userOf((await tokens.issue(ann)) ?? '')).toEqual(ann)
+    expect(tokens.userOf((await tokens.issue(ann)) ?? '')).toEqual(annWithToken)
   },
 )
 
@@ -210,7 +211,7 @@ test('accepts a PSS signature with any salt length, but only with its key and me
       `${text}.${sign('sha256', Buffer.from(text), options).toString('base64url')}`,
     )
   }
-  expect(userOf('PS256', rsa.privateKey)).toEqual(ann)
+  expect(userOf('PS256', rsa.privateKey)).toEqual(annWithToken)
   expect(userOf('PS256', otherRsa.privateKey)).toBeUndefined()
   expect(userOf('RS256', rsa.privateKey)).toBeUndefined()
 })
@@ -218,7 +219,7 @@ test('accepts a PSS signature with any salt length, but only with its key and me
 test('a public key alone verifies tokens but cannot issue them', async () => {
   const signer = await loaded(settingsOf('jwt,sign-method=RS256,priv-key=rsa.key'))
   const checker = await loaded(settingsOf('jwt,sign-method=RS256,pub-key=rsa.pub'))
-  expect(checker.userOf((await signer.issue(ann)) ?? '')).toEqual(ann)
+  expect(checker.userOf((await signer.issue(ann)) ?? '')).toEqual(annWithToken)
   expect(await checker.issue(ann)).toBeUndefined()
 })
 

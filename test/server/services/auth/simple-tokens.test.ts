@@ -16,11 +16,11 @@ function twoMembers(): { clock: ManualClock; members: SimpleTokens[]; token: str
 test('a token is valid on every member that has applied its login, and a similar one is not', () => {
   const { members, token } = twoMembers()
   for (const member of members) {
-    expect(member.userOf(token)).toBe('ann')
-    expect(member.userOf(token)).toBe('ann')
+    expect(member.loginOf(token)?.user).toBe('ann')
+    expect(member.loginOf(token)?.user).toBe('ann')
     const secret = token.slice(0, -4)
     for (const other of [secret, `${secret}.457`, `${secret}.0458`, `x${token}`, '', '.458']) {
-      expect(member.userOf(other)).toBeUndefined()
+      expect(member.loginOf(other)?.user).toBeUndefined()
     }
   }
 })
@@ -31,14 +31,14 @@ test('using a token keeps it alive on the member that receives it', () => {
   for (let i = 0; i < 3; i++) {
     clock.advance(TTL_MS - 1)
     asked?.tick()
-    expect(asked?.userOf(token)).toBe('ann')
+    expect(asked?.loginOf(token)?.user).toBe('ann')
   }
   other?.tick()
-  expect(other?.userOf(token)).toBeUndefined()
+  expect(other?.loginOf(token)?.user).toBeUndefined()
   clock.advance(TTL_MS)
   asked?.tick()
   expect(asked?.size).toBe(0)
-  expect(asked?.userOf(token)).toBeUndefined()
+  expect(asked?.loginOf(token)?.user).toBeUndefined()
 })
 
 test("tokens are invalidated with their user's credentials, or all at once", () => {
@@ -46,12 +46,12 @@ test("tokens are invalidated with their user's credentials, or all at once", () 
   const [member] = members
   const bob = SimpleTokens.create()
   member?.add('bob', bob.hash, 459)
-  expect(member?.userOf(token)).toBe('ann')
+  expect(member?.loginOf(token)?.user).toBe('ann')
   member?.end('ann')
-  expect(member?.userOf(token)).toBeUndefined()
-  expect(member?.userOf(`${bob.secret}.459`)).toBe('bob')
+  expect(member?.loginOf(token)?.user).toBeUndefined()
+  expect(member?.loginOf(`${bob.secret}.459`)?.user).toBe('bob')
   member?.end(undefined)
-  expect(member?.userOf(`${bob.secret}.459`)).toBeUndefined()
+  expect(member?.loginOf(`${bob.secret}.459`)?.user).toBeUndefined()
 })
 
 test('limits the number of tokens and evicts the oldest first', () => {
@@ -59,11 +59,11 @@ test('limits the number of tokens and evicts the oldest first', () => {
   const [first, last] = [SimpleTokens.create(), SimpleTokens.create()]
   tokens.add('ann', first.hash, 1)
   for (let i = 2; i <= 100_000; i++) tokens.add('eve', Buffer.from(String(i)), i)
-  expect(tokens.userOf(`${first.secret}.1`)).toBe('ann')
+  expect(tokens.loginOf(`${first.secret}.1`)?.user).toBe('ann')
   tokens.add('bob', last.hash, 100_001)
   expect(tokens.size).toBe(100_000)
-  expect(tokens.userOf(`${first.secret}.1`)).toBeUndefined()
-  expect(tokens.userOf(`${last.secret}.100001`)).toBe('bob')
+  expect(tokens.loginOf(`${first.secret}.1`)?.user).toBeUndefined()
+  expect(tokens.loginOf(`${last.secret}.100001`)?.user).toBe('bob')
 })
 
 test('a token in use outlasts 100,000 later logins, and an unused one does not', () => {
@@ -73,7 +73,7 @@ test('a token in use outlasts 100,000 later logins, and an unused one does not',
     for (const member of members) member.add('bob', Buffer.from(String(i)), 1000 + i)
     if (i % 10_000 !== 0) continue
     clock.advance(1000)
-    asked?.userOf(token)
+    asked?.loginOf(token)?.user
   }
-  expect([asked?.userOf(token), other?.userOf(token)]).toEqual(['ann', undefined])
+  expect([asked?.loginOf(token)?.user, other?.loginOf(token)?.user]).toEqual(['ann', undefined])
 })

@@ -7,8 +7,10 @@
 import { setMaxListeners } from 'node:events'
 import { ROOT_USER, type AuthStore } from '../../../../auth/auth-store.ts'
 import type { Identity } from '../../../../auth/identity.ts'
+import type { Logouts } from '../../../../auth/logouts.ts'
 import type { IssuerSettings } from '../../../../config/oidc-issuers.ts'
 import { hostOfPeer } from '../login-lanes.ts'
+import { tokenIdOf } from '../token-id.ts'
 import type { BrowserLogin } from './browser-login.ts'
 import type { IssuerPorts } from './issuer-keys.ts'
 import type { Issuer, VerifiedToken } from './issuer.ts'
@@ -26,8 +28,13 @@ const RETRY_MS = 15_000
 
 export interface CompanyLoginParts extends Omit<IssuerPorts, 'stopped' | 'onKeysChanged'> {
   readonly auth: AuthStore
+  readonly logouts: Logouts
   /** Resolves once everything committed so far is applied. Rejects with a StatusError. */
   readonly awaitRead: () => Promise<void>
+}
+
+interface KnownToken extends VerifiedToken {
+  readonly tokenId: string
 }
 
 export interface AcceptedToken extends VerifiedToken {
@@ -46,7 +53,7 @@ export class CompanyLogins {
   readonly #issuers: Promise<readonly Issuer[]>
   readonly #stopping = new AbortController()
   /** Holds only tokens that named a user, because anyone can get a token from a public issuer. */
-  readonly #known = new Map<string, VerifiedToken>()
+  readonly #known = new Map<string, KnownToken>()
   #loaded: readonly Issuer[] = []
   #knownLength = 0
   #refreshedMs = -Infinity
@@ -56,7 +63,7 @@ export class CompanyLogins {
     this.#parts = parts
     // Every request to an issuer listens to this signal.
     setMaxListeners(0, this.#stopping.signal)
-    const ports = { ...parts, stopped: this.#stopping.signal, onKeysChanged: () => this.#forget() }
+    const ports = { ...parts, stopped: this.#stopping.signal, onKeysChanged: () => this.#clear() }
     this.#issuers = import('./issuer.ts').then(
       ({ Issuer }) => (this.#loaded = settings.map((one) => new Issuer(one, ports))),
     )
@@ -67,9 +74,9 @@ export class CompanyLogins {
     const known = this.#known.get(token)
     if (known === undefined) return undefined
     const { auth, wallMs } = this.#parts
-    const { user, expiresMs } = known
+    const { user, tokenId, expiresMs } = known
     if (expiresMs <= wallMs() || !this.#mayBeNamed(user)) return undefined
-    return { type: 'client', user, authRevision: auth.revision, expiresMs }
+    return { type: 'client', user, authRevision: auth.revision, tokenId, expiresMs }
   }
 
   /** Rejects with a StatusError unless the token is valid and names a user. */
@@ -85,8 +92,10 @@ export class CompanyLogins {
       const rule = 'a token can name only a user who was added with --no-password, and never root'
       throw tokenRefusal(`the user ${JSON.stringify(user)} is unknown, or has a password: ${rule}`)
     }
+    const tokenId = tokenIdOf(token)
+    if (this.#parts.logouts.has(tokenId)) throw tokenRefusal('the token has been logged out')
     const isNew = !this.#known.has(token)
-    if (isNew) this.#remember(token, verified)
+    if (isNew) this.#remember(token, { ...verified, tokenId })
     return { ...verified, isNew }
   }
 
@@ -108,6 +117,10 @@ export class CompanyLogins {
     void this.#issuers.then((all) => Promise.allSettled(all.map(({ keys }) => keys.refresh())))
   }
 
+  forget(tokenIds: ReadonlySet<string>): void {
+    for (const [token, { tokenId }] of this.#known) if (tokenIds.has(tokenId)) this.#delete(token)
+  }
+
   stop(): void {
     this.#stopping.abort()
   }
@@ -116,17 +129,21 @@ export class CompanyLogins {
     return user !== ROOT_USER && this.#parts.auth.user(user)?.noPassword === true
   }
 
-  #remember(token: string, verified: VerifiedToken): void {
-    this.#known.set(token, verified)
+  #remember(token: string, known: KnownToken): void {
+    this.#known.set(token, known)
     this.#knownLength += token.length
     for (const oldest of this.#known.keys()) {
       if (this.#knownLength <= KNOWN_LENGTH_MAX) return
-      this.#known.delete(oldest)
-      this.#knownLength -= oldest.length
+      this.#delete(oldest)
     }
   }
 
-  #forget(): void {
+  #delete(token: string): void {
+    this.#known.delete(token)
+    this.#knownLength -= token.length
+  }
+
+  #clear(): void {
     this.#known.clear()
     this.#knownLength = 0
   }
