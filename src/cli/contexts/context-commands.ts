@@ -4,9 +4,10 @@ import { access } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
-import { checkCredentials } from '../client-options.ts'
+import { LoginService } from '../../codec/generated/loginpb.ts'
+import { checkCredentials, clientOptions } from '../client-options.ts'
 import type { Invocation } from '../command-spec.ts'
-import { jsonLine, print, printText } from '../output.ts'
+import { jsonLine, print, printText, warn } from '../output.ts'
 import {
   addContext,
   contextFolder,
@@ -16,7 +17,10 @@ import {
   removeContext,
   type SavedContext,
 } from './context-store.ts'
-import { readLogin, type SavedLogin } from './saved-login.ts'
+import { loginClient, readLogin, type SavedLogin } from './saved-login.ts'
+
+/** `context remove` has no flags for time limits. */
+const LOGOUT_MS = 5000
 
 export async function add({ args, flags }: Invocation<[string], SavedContext>): Promise<void> {
   const [name] = args
@@ -49,8 +53,25 @@ export async function list({ flags }: Invocation): Promise<void> {
 }
 
 export async function remove({ args: [name] }: Invocation<[string]>): Promise<void> {
+  // The context must be removable when its cluster is gone.
+  await logOut(name).catch((error: unknown) =>
+    warn(`The cluster has not ended the login, so it lasts until it expires: ${reasonOf(error)}`),
+  )
   await removeContext(name)
   printText([`Context ${name} removed`])
+}
+
+/** Ends the context's saved login on the cluster. */
+async function logOut(context: string): Promise<void> {
+  const saved = await readLogin(context)
+  if (saved === undefined || saved.expiresMs <= Date.now()) return
+  const flags = { context, endpoints: [], dialTimeout: LOGOUT_MS, commandTimeout: LOGOUT_MS }
+  const client = loginClient(await clientOptions(flags))
+  try {
+    await client.service(LoginService).logout({ token: saved.token })
+  } finally {
+    await client.close()
+  }
 }
 
 async function existingPath(path: string): Promise<string> {

@@ -48,7 +48,7 @@ export const CONTEXT: CommandEntry = {
       load: async () => (await actions()).list,
     },
     remove: {
-      summary: 'Remove a context',
+      summary: 'Remove a context, and end its saved login',
       args: [NAME],
       ...OWN,
       load: async () => (await actions()).remove,

@@ -181,6 +181,14 @@ describe('the commands', () => {
     expect(result).toMatch(/^1 .*invalid_grant; run "quorate --context old login"/)
   })
 
+  test('end the login of a context that they remove', async () => {
+    await logIn('gone')
+    const { token } = JSON.parse(readFileSync(fileOf('gone'), 'utf8')) as { token: string }
+    await anonymous().logIn(ANN, token)
+    expect(await ended(spawn('context remove gone'))).toBe('0 Context gone removed\n')
+    await expect(anonymous(1).logIn(ANN, token)).rejects.toThrow('has been logged out')
+  })
+
   test('report a denied login, and one without a context', async () => {
     provider.account = undefined
     expect(await logIn('denied')).toMatch(/^1 .*the issuer responded with access_denied/s)
@@ -219,6 +227,11 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     await person.sees(ANN)
     expect(person.page.url()).toMatch(/\/ui\/#keys\?key=/)
     expect(await person.button('Change password').count()).toBe(0)
+    const token = await person.token()
+    const answered = person.page.waitForResponse('**/login/logout')
+    await person.button('Log out').click()
+    await answered
+    await expect(anonymous(1).logIn(ANN, token)).rejects.toThrow('has been logged out')
     await person.close()
   })
 
@@ -241,7 +254,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     await person.field('New password').fill('new')
     await person.field('New password again').fill('other')
     await person.button('Save').click()
-    await person.sees('The new passwords do not match.')
+    await person.sees('The passwords do not match.')
     await person.isAccessible()
     await person.field('New password again').fill('new')
     await person.button('Save').click()
