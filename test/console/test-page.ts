@@ -16,9 +16,12 @@ export interface PageOptions {
   readonly isRefused?: boolean
   /** The origin of an issuer, which the browser may visit. */
   readonly issuer?: string
+  /** Accepts a test's certificate, and a proxy's errors while its member is down. */
+  readonly isProxied?: boolean
 }
 
 const REFUSED = /^Failed to load resource: (the server responded with a status of 40|net::ERR_)/
+const BAD_GATEWAY = /^Failed to load resource: the server responded with a status of 502/
 
 export class TestBrowser {
   readonly #browser: Browser
@@ -39,6 +42,7 @@ export class TestBrowser {
     const context = await this.#browser.newContext({
       viewport: { width: 1100, height: 680 },
       locale: options.locale ?? 'en',
+      ignoreHTTPSErrors: options.isProxied === true,
     })
     context.setDefaultTimeout(PATIENCE_MS)
     const page = new TestPage(await context.newPage(), serverUrl, options)
@@ -56,12 +60,13 @@ export class TestPage {
   readonly #url: string
   readonly #faults: string[] = []
 
-  constructor(page: Page, serverUrl: string, { isRefused, issuer }: PageOptions) {
+  constructor(page: Page, serverUrl: string, { isRefused, issuer, isProxied }: PageOptions) {
     this.page = page
     this.#url = `${serverUrl}/ui/`
     const { origin } = new URL(serverUrl)
     page.on('console', (message) => {
       if (isRefused && REFUSED.test(message.text())) return
+      if (isProxied && BAD_GATEWAY.test(message.text())) return
       if (['error', 'warning'].includes(message.type())) this.#faults.push(message.text())
     })
     page.on('pageerror', (error) => this.#faults.push(String(error)))
@@ -90,6 +95,25 @@ export class TestPage {
 
   row(name: string): Locator {
     return this.page.getByRole('treeitem', { name })
+  }
+
+  /** Logs in at the form. The password is the user's name. */
+  async logIn(name: string): Promise<void> {
+    await this.field('User').fill(name)
+    await this.field('Password').fill(name)
+    await this.button('Log in').click()
+    await this.button('Log out').waitFor()
+  }
+
+  /** Returns the token that the page sends with its next poll. */
+  async token(): Promise<string> {
+    return (await this.page.waitForRequest('**/api/member')).headers()['authorization'] ?? ''
+  }
+
+  /** Runs a command of the palette. */
+  async run(title: string): Promise<void> {
+    await this.page.keyboard.press('Control+k')
+    await this.page.getByRole('dialog').getByRole('option', { name: title, exact: true }).click()
   }
 
   /** Waits until the text is visible. */

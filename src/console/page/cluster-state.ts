@@ -3,7 +3,7 @@
 import { batch, computed, signal } from '@preact/signals'
 import type { MemberRequest, MemberResponse } from '../api-types.ts'
 import { ask, isSilence } from './server.ts'
-import { needsLogin, userSignal } from './session.ts'
+import { needsLogin, session, startSession, userSignal } from './session.ts'
 import { t } from './texts.ts'
 
 const POLL_MS = 1000
@@ -68,10 +68,13 @@ export function followCluster(): void {
 /** Polls once, for example after a change to the user's permissions. */
 export async function refreshCluster(): Promise<void> {
   const askedAt = serverTime()
+  const sender = session.peek()
   try {
     const response = await ask<MemberResponse>('api/member', REQUEST, undefined, TIMEOUT_MS)
     clockOffsetMs = response.time - Date.now()
     batch(() => {
+      // A response from before a login says nothing about that login.
+      if (!response.caller.isAuthEnabled && sender && sender === session.peek()) startSession(null)
       member.value = response
       silentSince.value = undefined
       pollError.value = undefined

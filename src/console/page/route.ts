@@ -60,6 +60,6 @@ export function clearParameters(): void {
 }
 
 function replaceWith(link: string): void {
-  history.replaceState(null, '', link)
+  history.replaceState(history.state, '', link)
   route.value = readRoute(link)
 }

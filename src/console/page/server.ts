@@ -6,11 +6,14 @@
 import { MESSAGE_HEADER } from '../../base/write-message.ts'
 import { nextLogin, startSession, token, user } from './session.ts'
 
+export const LOGOUT_PATH = 'v3/login/logout'
 /** These calls need no token, and never wait for a login. */
-const LOGIN_PATHS = /^v3\/(auth\/authenticate$|login\/)/
+const LOGIN_PATHS = /^v3\/(auth\/authenticate$|login\/(?!passwordless$))/
 const UNAUTHENTICATED = 16
 /** Other errors that a new login resolves. */
 const STALE_LOGIN = /^etcdserver: (user name is empty|revision of auth store is old)$/
+/** The answer to a deleted user's JWT. Only the calls about users mean another user by it. */
+const NO_SUCH_USER = 'etcdserver: user name not found'
 const AUTH_IS_OFF = 'etcdserver: authentication is not enabled'
 /** A proxy responds with these if it cannot reach the member. */
 const GATEWAY_ERRORS = [502, 503, 504]
@@ -97,12 +100,16 @@ async function send(
     const response = await post(path, payload, sent, message, abort, timeoutMs)
     if (response.ok) return response
     const error = await errorOf(response)
-    if (error.code !== UNAUTHENTICATED && !STALE_LOGIN.test(error.message)) throw error
-    if (isLogin) throw error
+    if (isLogin || !isStaleLogin(path, error)) throw error
     await nextLogin(sent)
     // One user's request must never run with another's permissions.
     if (sender !== '' && sender !== user.peek()) throw error
   }
+}
+
+function isStaleLogin(path: string, { code, message }: ServerError): boolean {
+  if (message === NO_SUCH_USER) return !path.startsWith('v3/auth/')
+  return code === UNAUTHENTICATED || STALE_LOGIN.test(message)
 }
 
 async function post(
@@ -122,7 +129,10 @@ async function post(
   const timeout = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs)
   const signal = AbortSignal.any([abort, timeout].filter((one) => one !== undefined))
   try {
-    return await fetch(path, { method: 'POST', headers, body: JSON.stringify(payload), signal })
+    const body = JSON.stringify(payload)
+    // A user may close the tab right after a logout.
+    const keepalive = path === LOGOUT_PATH
+    return await fetch(path, { method: 'POST', headers, body, signal, keepalive })
   } catch (error) {
     if (abort?.aborted === true) throw error
     throw new ServerError('', 0)

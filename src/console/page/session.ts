@@ -17,9 +17,17 @@ export const token = computed(() => session.value?.token ?? '')
 export const needsLogin = signal(false)
 /** Whether a login is needed and there is no earlier session to resume. */
 export const isLoggedOut = computed(() => needsLogin.value && user.value === '')
+/** The token of the session that a logout has ended in this tab. */
+export const endedToken = signal<string | undefined>(undefined)
+/**
+ * The session that follows a logout. It starts in a newly loaded page, so that nothing of the last
+ * user is left in memory.
+ */
+export const nextSession = signal<Session | null | undefined>(undefined)
 
 /** Lets waiting requests continue. Pass null once authentication is off. */
 export function startSession(started: Session | null): void {
+  if (endedToken.peek() !== undefined) return void (nextSession.value = started)
   batch(() => {
     session.value = started
     needsLogin.value = false
@@ -35,8 +43,11 @@ export function userSignal<Value>(initial: Value): Signal<Value> {
   return state
 }
 
-export function logOut(): void {
+/** Forgets the session in this tab. frame/logout.tsx ends it everywhere. */
+export function endSession(): void {
+  if (session.peek() === null) return
   batch(() => {
+    endedToken.value = token.peek()
     session.value = null
     needsLogin.value = true
   })

@@ -60,6 +60,14 @@ export const COMMON = {
   companyLoginError: ['Your company login was refused.', '公司账号登录被拒绝。'],
   issuerError: ['The member cannot reach the identity provider.', '此成员无法连接身份提供方。'],
   passwordError: ['Incorrect user name or password.', '用户名或密码错误。'],
+  oldPassword: ['Old password', '旧密码'],
+  newPassword: ['New password', '新密码'],
+  repeatedPassword: ['New password again', '再次输入新密码'],
+  passwordsDiffer: ['The passwords do not match.', '两次输入的密码不一致。'],
+  passwordTooLong: [
+    'The password is too long. It may have 72 bytes: 72 Latin letters, or 24 Chinese characters.',
+    '密码过长。最多 72 字节，即 72 个英文字母或 24 个汉字。',
+  ],
   tokenError: ['Your session has expired.', '登录已失效。'],
   compactedError: ['This revision has been compacted.', '此修订版本已被压缩清除。'],
   mayBeOld: [

@@ -6,13 +6,13 @@ import { useLoaded } from '../loaded.ts'
 import { isAdministrator, isAuthEnabled } from '../own-permissions.ts'
 import { ask } from '../server.ts'
 import { IS_READ_ONLY } from '../shell-mode.ts'
-import { confirmChange } from '../ui/confirmation.tsx'
 import { Page } from '../ui/page.tsx'
 import { PollStatus } from '../ui/poll-status.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
 import { readAccess, type Access, type Changes } from './access.ts'
 import { LoginsOff } from './logins-off.tsx'
 import { PermissionCheck } from './permission-check.tsx'
+import { confirmRemoval } from './removal.tsx'
 import { Roles } from './roles.tsx'
 import { t } from './texts.ts'
 import { Users } from './users.tsx'
@@ -20,26 +20,19 @@ import { Users } from './users.tsx'
 export function AccessPage(): JSX.Element {
   const access = useSignal<Access | undefined>(undefined)
   const error = useSignal<unknown>(undefined)
-  const load = async (): Promise<void> => {
-    access.value = await readAccess()
-  }
-  useLoaded(load, error, [isAdministrator.value])
-  const call = async (path: string, request: object): Promise<void> => {
-    error.value = undefined
+  const reload = async (): Promise<Access> => (access.value = await readAccess())
+  useLoaded(async () => void (await reload()), error, [isAdministrator.value])
+  const add: Changes['add'] = async (path, request) => {
     await ask(`v3/auth/${path}`, request)
-    await load()
+    // The change is made, so a failed reload is the page's error and not the form's.
+    error.value = await reload().then(
+      () => undefined,
+      (thrown: unknown) => thrown,
+    )
   }
   const allowed: Changes = {
-    add: (path, request) =>
-      call(path, request).then(
-        () => true,
-        (thrown: unknown) => {
-          error.value = thrown
-          return false
-        },
-      ),
-    remove: (question, path, request) =>
-      confirmChange({ ...question, run: () => call(path, request) }),
+    add,
+    remove: (removal) => access.value && confirmRemoval(removal, access.value, { reload, add }),
   }
   const changes = isAdministrator.value && !IS_READ_ONLY ? allowed : undefined
   const known = access.value
@@ -49,7 +42,7 @@ export function AccessPage(): JSX.Element {
       <PollStatus of={{ response: known, error: error.value }} />
       {known && (
         <>
-          {!isAuthEnabled.value && <LoginsOff access={known} />}
+          {!isAuthEnabled.value && <LoginsOff access={known} reload={reload} />}
           {!isAdministrator.value && <p class="scope">{t('ownOnly')}</p>}
           {known.users.length > 0 && <PermissionCheck access={known} />}
           <section>

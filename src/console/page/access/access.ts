@@ -4,7 +4,6 @@ import { member } from '../cluster-state.ts'
 import { isAdministrator } from '../own-permissions.ts'
 import { readRole, readRoles, ROOT_ROLE, type Role } from '../permissions.ts'
 import { ask } from '../server.ts'
-import type { Question } from '../ui/confirmation.tsx'
 
 export interface User {
   readonly name: string
@@ -14,14 +13,26 @@ export interface User {
 export interface Access {
   readonly users: readonly User[]
   readonly roles: readonly Role[]
+  /** The users who cannot be given a password. Only an administrator knows them. */
+  readonly passwordless: readonly string[]
+}
+
+/** A call below `v3/auth/` that takes something away. */
+export interface Removal {
+  readonly path: string
+  readonly request: object
+  /** The label of the button that confirms. */
+  readonly action: string
+  /** Returns the dialog's title and then its paragraphs, or undefined if the subject is gone. */
+  readonly describe: (access: Access) => readonly [string, ...string[]] | undefined
 }
 
 /** Each makes a call below `v3/auth/`, and then reloads the page's data. */
 export interface Changes {
-  /** Resolves to false if it failed. The page shows the error. */
-  readonly add: (path: string, request: object) => Promise<boolean>
+  /** The caller shows the error. */
+  readonly add: (path: string, request: object) => Promise<void>
   /** Asks first. */
-  readonly remove: (question: Omit<Question, 'run'>, path: string, request: object) => void
+  readonly remove: (removal: Removal) => void
 }
 
 export interface AccessProps {
@@ -33,15 +44,17 @@ export interface AccessProps {
 export async function readAccess(): Promise<Access> {
   if (!isAdministrator.value) {
     const own = await userOf(member.value?.caller.user ?? '')
-    return { users: [own], roles: await Promise.all(own.roles.map(readRole)) }
+    return { users: [own], roles: await Promise.all(own.roles.map(readRole)), passwordless: [] }
   }
-  const [{ users = [] }, { roles = [] }] = await Promise.all([
+  const [{ users = [] }, { roles = [] }, { users: passwordless = [] }] = await Promise.all([
     ask<{ users?: string[] }>('v3/auth/user/list', {}),
     ask<{ roles?: string[] }>('v3/auth/role/list', {}),
+    ask<{ users?: string[] }>('v3/login/passwordless', {}),
   ])
   return {
     users: await Promise.all(users.map(userOf)),
     roles: await Promise.all(roles.map(readRole)),
+    passwordless,
   }
 }
 

@@ -2,6 +2,9 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
+import { checkPassword } from '../ui/password-dialog.tsx'
+import { Problem } from '../ui/problem.tsx'
+import { useSubmission } from '../ui/submission.ts'
 import { t } from './texts.ts'
 import type { Changes } from './access.ts'
 
@@ -20,13 +23,14 @@ export function Addition({
 }: AdditionProps): JSX.Element {
   const name = useSignal('')
   const password = useSignal('')
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault()
-    const request = { name: name.value, ...(hasPassword && { password: password.value }) }
-    void changes.add(path, request).then((isAdded) => isAdded && (name.value = password.value = ''))
-  }
+  const { onSubmit, isBusy, error } = useSubmission(async () => {
+    if (name.value !== name.value.trim()) throw new Error(t('outerBlanks'))
+    checkPassword(password.value)
+    await changes.add(path, { name: name.value, ...(hasPassword && { password: password.value }) })
+    name.value = password.value = ''
+  })
   return (
-    <form class="inline" onSubmit={submit}>
+    <form class="inline" onSubmit={onSubmit}>
       <input
         required
         aria-label={title}
@@ -46,7 +50,8 @@ export function Addition({
           onInput={(event) => (password.value = event.currentTarget.value)}
         />
       )}
-      <button>{title}</button>
+      <button aria-busy={isBusy}>{title}</button>
+      <Problem error={error} />
     </form>
   )
 }

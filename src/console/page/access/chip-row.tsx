@@ -7,10 +7,12 @@ interface ChipRowProps {
   readonly name: string
   /** Undefined if the user may not make changes. */
   readonly onRemove: (() => void) | undefined
+  /** A button before Remove. */
+  readonly action?: ComponentChildren
   readonly children: ComponentChildren
 }
 
-export function ChipRow({ name, onRemove, children }: ChipRowProps): JSX.Element {
+export function ChipRow({ name, onRemove, action, children }: ChipRowProps): JSX.Element {
   return (
     <tr>
       <th scope="row">{name}</th>
@@ -18,6 +20,7 @@ export function ChipRow({ name, onRemove, children }: ChipRowProps): JSX.Element
         <div class="chips">{children}</div>
       </td>
       <td class="number">
+        {action}
         {onRemove && (
           <button type="button" class="link danger" onClick={onRemove}>
             {t('remove')}

@@ -3,9 +3,11 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { fromShown } from '../bytes.ts'
-import { permissionOf, type PermissionType, type Role } from '../permissions.ts'
+import { permissionOf, readRole, type PermissionType, type Role } from '../permissions.ts'
 import { t } from './texts.ts'
 import { focused } from '../ui/focused.ts'
+import { Problem } from '../ui/problem.tsx'
+import { useSubmission } from '../ui/submission.ts'
 import type { Changes } from './access.ts'
 
 const PERMISSION_TYPES: readonly PermissionType[] = ['READ', 'WRITE', 'READWRITE']
@@ -21,15 +23,14 @@ export function NewPermission({
   const isOpen = useSignal(false)
   const key = useSignal('')
   const isPrefix = useSignal(true)
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault()
-    const perm = permissionOf(role, type.value, fromShown(key.value), isPrefix.value)
-    void changes.add('role/grant', { name: role.name, perm }).then((isAdded) => {
-      if (!isAdded) return
-      key.value = ''
-      isOpen.value = false
-    })
-  }
+  const { onSubmit, isBusy, error } = useSubmission(async () => {
+    // A grant adds to the role's permission as it is now, not as the page has shown it.
+    const current = await readRole(role.name)
+    const perm = permissionOf(current, type.value, fromShown(key.value), isPrefix.value)
+    await changes.add('role/grant', { name: role.name, perm })
+    key.value = ''
+    isOpen.value = false
+  })
   if (!isOpen.value) {
     return (
       <button type="button" class="link" onClick={() => (isOpen.value = true)}>
@@ -38,7 +39,7 @@ export function NewPermission({
     )
   }
   return (
-    <form class="inline" onSubmit={submit}>
+    <form class="inline" onSubmit={onSubmit}>
       <select
         aria-label={t('permissions')}
         value={type.value}
@@ -67,10 +68,11 @@ export function NewPermission({
         />
         {t('prefix')}
       </label>
-      <button>{t('grantPermission')}</button>
+      <button aria-busy={isBusy}>{t('grantPermission')}</button>
       <button type="button" onClick={() => (isOpen.value = false)}>
         {t('cancel')}
       </button>
+      <Problem error={error} />
     </form>
   )
 }

@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { shown, toBase64 } from '../bytes.ts'
 import { isOnPrefix, ROOT_ROLE, type Permission, type Role } from '../permissions.ts'
 import { t } from './texts.ts'
-import type { AccessProps } from './access.ts'
+import type { Access, AccessProps, Removal } from './access.ts'
 import { Addition } from './addition.tsx'
 import { ChipRow } from './chip-row.tsx'
 import { Chip } from './chip.tsx'
@@ -16,7 +16,7 @@ export function Roles({ access, changes }: AccessProps): JSX.Element {
       <table class="cards access">
         <tbody>
           {access.roles.map((role) => (
-            <Row key={role.name} role={role} access={access} changes={changes} />
+            <Row key={role.name} role={role} changes={changes} />
           ))}
         </tbody>
       </table>
@@ -25,21 +25,14 @@ export function Roles({ access, changes }: AccessProps): JSX.Element {
   )
 }
 
-function Row({ role, access, changes }: AccessProps & { readonly role: Role }): JSX.Element {
+function Row({
+  role,
+  changes,
+}: Pick<AccessProps, 'changes'> & { readonly role: Role }): JSX.Element {
   const { name } = role
-  // The server lists one permission for root, which cannot be revoked.
-  const permissions = name === ROOT_ROLE ? [] : role.permissions
-  const names = access.users.filter(({ roles }) => roles.includes(name)).map((user) => user.name)
-  const body = names.length === 0 ? t('unaffected') : t('affected', { names: names.join(', ') })
-  const revoke = (permission: Permission): void => {
-    const title = t('confirmTakePermission', { permission: permissionText(permission), role: name })
-    const range = { key: toBase64(permission.key), range_end: toBase64(permission.rangeEnd) }
-    changes?.remove({ title, body, action: t('take') }, 'role/revoke', { role: name, ...range })
-  }
-  const remove = (): void => {
-    const title = t('confirmRemoveRole', { name })
-    changes?.remove({ title, body, action: t('remove') }, 'role/delete', { role: name })
-  }
+  const permissions = revocablePermissions(role)
+  const revoke = (permission: Permission): void => changes?.remove(revocationOf(name, permission))
+  const remove = (): void => changes?.remove(removalOf(name))
   return (
     <ChipRow name={name} onRemove={changes && remove}>
       {permissions.length === 0 && (
@@ -55,6 +48,47 @@ function Row({ role, access, changes }: AccessProps & { readonly role: Role }): 
       {changes && name !== ROOT_ROLE && <NewPermission role={role} changes={changes} />}
     </ChipRow>
   )
+}
+
+/** The server lists one permission for root, which cannot be revoked. */
+function revocablePermissions({ name, permissions }: Role): readonly Permission[] {
+  return name === ROOT_ROLE ? [] : permissions
+}
+
+function revocationOf(role: string, { key, rangeEnd }: Permission): Removal {
+  return {
+    path: 'role/revoke',
+    request: { role, key: toBase64(key), range_end: toBase64(rangeEnd) },
+    action: t('take'),
+    describe: (access) => {
+      const held = access.roles
+        .find(({ name }) => name === role)
+        ?.permissions.find((one) => one.key === key && one.rangeEnd === rangeEnd)
+      if (held === undefined) return undefined
+      const title = t('confirmTakePermission', { permission: permissionText(held), role })
+      return [title, affectedText(access, role)]
+    },
+  }
+}
+
+function removalOf(name: string): Removal {
+  return {
+    path: 'role/delete',
+    request: { role: name },
+    action: t('remove'),
+    describe: (access) => {
+      const role = access.roles.find((one) => one.name === name)
+      if (role === undefined) return undefined
+      const list = revocablePermissions(role).map(permissionText).join('; ')
+      const held = list === '' ? [] : [t('hasPermissions', { list })]
+      return [t('confirmRemoveRole', { name }), ...held, affectedText(access, name)]
+    },
+  }
+}
+
+function affectedText({ users }: Access, role: string): string {
+  const names = users.filter(({ roles }) => roles.includes(role)).map(({ name }) => name)
+  return names.length === 0 ? t('unaffected') : t('affected', { names: names.join(', ') })
 }
 
 function permissionText(permission: Permission): string {

@@ -30,6 +30,21 @@ export const t = translator({
   prefix: ['As a prefix', '以此开头的所有键'],
   remove: ['Remove', '删除'],
   password: ['Password', '密码'],
+  outerBlanks: ['A name must not start or end with a space.', '名称的开头和结尾不能有空格。'],
+  setPassword: ['Set password', '设置密码'],
+  setPasswordOf: ['Set the password of {name}', '设置 {name} 的密码'],
+  setPasswordHelp: [
+    'This ends all logins of {name}. Its clients need the new password from then on.',
+    '这将结束 {name} 的所有登录，其客户端此后需要使用新密码。',
+  ],
+  passwordSet: ['The password of {name} has been changed.', '{name} 的密码已修改。'],
+  hasRoles: ['Roles: {list}.', '角色：{list}。'],
+  hasPermissions: ['Permissions: {list}.', '权限：{list}。'],
+  accessChanged: [
+    'Someone else has just changed this. Check it, and confirm again.',
+    '其他人刚刚修改了此项。请核对后再次确认。',
+  ],
+  alreadyGone: ['Someone else has already removed this.', '其他人已经删除了此项。'],
   ownOnly: [
     'Only administrators can see other users and their roles.',
     '只有管理员能查看其他用户及其角色。',
@@ -72,6 +87,5 @@ export const t = translator({
   ],
   rootPassword: ['Password for root', 'root 的密码'],
   repeatPassword: ['Repeat the password', '再次输入密码'],
-  passwordsDiffer: ['The passwords do not match.', '两次输入的密码不一致。'],
   turnedOn: ['Logins are on, and you are logged in as root.', '登录已开启，您已以 root 登录。'],
 })

@@ -3,8 +3,14 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { ROOT_ROLE } from '../permissions.ts'
+import { ask, logIn } from '../server.ts'
+import { user as ownName } from '../session.ts'
+import { PasswordDialog } from '../ui/password-dialog.tsx'
+import { Problem } from '../ui/problem.tsx'
+import { useSubmission } from '../ui/submission.ts'
+import { showToast } from '../ui/toast.tsx'
 import { t } from './texts.ts'
-import type { AccessProps, User } from './access.ts'
+import type { AccessProps, Removal, User } from './access.ts'
 import { Addition } from './addition.tsx'
 import { ChipRow } from './chip-row.tsx'
 import { Chip } from './chip.tsx'
@@ -29,19 +35,11 @@ function Row({ user, access, changes }: AccessProps & { readonly user: User }): 
   const others = [...new Set([ROOT_ROLE, ...access.roles.map((role) => role.name)])].filter(
     (role) => !roles.includes(role),
   )
-  const revoke = (role: string): void => {
-    const question = { title: t('confirmTakeRole', { role, name }), action: t('take') }
-    changes?.remove({ ...question, body: t('affected', { names: name }) }, 'user/revoke', {
-      name,
-      role,
-    })
-  }
-  const remove = (): void => {
-    const question = { title: t('confirmRemoveUser', { name }), action: t('remove') }
-    changes?.remove({ ...question, body: t('removeUserHelp', { name }) }, 'user/delete', { name })
-  }
+  const revoke = (role: string): void => changes?.remove(revocationOf(name, role))
+  const remove = (): void => changes?.remove(removalOf(name))
+  const reset = changes && !access.passwordless.includes(name) && <PasswordReset name={name} />
   return (
-    <ChipRow name={name} onRemove={changes && remove}>
+    <ChipRow name={name} onRemove={changes && remove} action={reset}>
       {roles.length === 0 && <span class="quiet">{t('noRoles')}</span>}
       {roles.map((role) => (
         <Chip key={role} text={role} onRevoke={changes && (() => revoke(role))} />
@@ -58,14 +56,18 @@ function Row({ user, access, changes }: AccessProps & { readonly user: User }): 
 
 interface RoleGrantProps {
   readonly roles: readonly string[]
-  readonly grant: (role: string) => Promise<boolean>
+  readonly grant: (role: string) => Promise<void>
 }
 
 /** Choosing a role does not grant it yet, because an arrow key is enough to choose one. */
 function RoleGrant({ roles, grant }: RoleGrantProps): JSX.Element {
   const chosen = useSignal('')
+  const { onSubmit, isBusy, error } = useSubmission(async () => {
+    await grant(chosen.value)
+    chosen.value = ''
+  })
   return (
-    <>
+    <form class="chips" onSubmit={onSubmit}>
       <select
         aria-label={t('grantRole')}
         value={chosen.value}
@@ -78,14 +80,60 @@ function RoleGrant({ roles, grant }: RoleGrantProps): JSX.Element {
           </option>
         ))}
       </select>
-      {chosen.value !== '' && (
-        <button
-          type="button"
-          onClick={() => void grant(chosen.value).then(() => (chosen.value = ''))}
+      {chosen.value !== '' && <button aria-busy={isBusy}>{t('grantRole')}</button>}
+      <Problem error={error} />
+    </form>
+  )
+}
+
+function PasswordReset({ name }: { readonly name: string }): JSX.Element {
+  const isOpen = useSignal(false)
+  const run = async (password: string): Promise<void> => {
+    await ask('v3/auth/user/changepw', { name, password })
+    // The change has ended all logins of that user, which may include this one.
+    if (name === ownName.value) await logIn(name, password)
+    showToast({ text: t('passwordSet', { name }) })
+  }
+  return (
+    <>
+      <button type="button" class="link" onClick={() => (isOpen.value = true)}>
+        {t('setPassword')}
+      </button>
+      {isOpen.value && (
+        <PasswordDialog
+          title={t('setPasswordOf', { name })}
+          run={run}
+          onClose={() => (isOpen.value = false)}
         >
-          {t('grantRole')}
-        </button>
+          <p>{t('setPasswordHelp', { name })}</p>
+        </PasswordDialog>
       )}
     </>
   )
+}
+
+function revocationOf(name: string, role: string): Removal {
+  return {
+    path: 'user/revoke',
+    request: { name, role },
+    action: t('take'),
+    describe: ({ users }) =>
+      users.some((user) => user.name === name && user.roles.includes(role))
+        ? [t('confirmTakeRole', { role, name }), t('affected', { names: name })]
+        : undefined,
+  }
+}
+
+function removalOf(name: string): Removal {
+  return {
+    path: 'user/delete',
+    request: { name },
+    action: t('remove'),
+    describe: ({ users }) => {
+      const list = users.find((user) => user.name === name)?.roles.join(', ')
+      if (list === undefined) return undefined
+      const held = list === '' ? [] : [t('hasRoles', { list })]
+      return [t('confirmRemoveUser', { name }), ...held, t('removeUserHelp', { name })]
+    },
+  }
 }

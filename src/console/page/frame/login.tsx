@@ -4,12 +4,13 @@ import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { peerFacts, type PeerFacts } from '../../../client/diagnosis/peer-metrics.ts'
 import { logIn } from '../server.ts'
-import { logOut, user } from '../session.ts'
+import { user } from '../session.ts'
 import { Dialog } from '../ui/dialog.tsx'
 import { focused } from '../ui/focused.ts'
 import { meaningOf } from '../ui/meaning.ts'
 import { Problem } from '../ui/problem.tsx'
 import { CompanyLogin } from './company-login.tsx'
+import { logOut, LogoutProblem } from './logout.tsx'
 import { t } from './texts.ts'
 
 const METRICS_TIMEOUT_MS = 5000
@@ -19,6 +20,7 @@ export function Login(): JSX.Element {
     <div class="login card">
       <h1>{t('logIn')}</h1>
       <p class="quiet">{t('loginAsked')}</p>
+      <LogoutProblem />
       <CompanyLogin />
       <Form />
     </div>

@@ -1,44 +1,55 @@
 /**
  * Keeps the token in sessionStorage, where it survives a reload and is gone when the tab closes. A
- * tab that needs a login asks the open ones for theirs, and logging out reaches all of them.
+ * tab that needs a login asks the open ones for theirs.
  */
 
 import { effect } from '@preact/signals'
-import { clearParameters } from '../route.ts'
-import { logOut, needsLogin, session, startSession, type Session } from '../session.ts'
+import { endSession, needsLogin, nextSession, session, startSession } from '../session.ts'
+import type { Session } from '../session.ts'
+import { followLogouts, lastLogout, noticeLogout, reportLogout } from './logout.tsx'
 
-type Message =
-  | { readonly type: 'wanted' | 'logged-out' }
-  | { readonly type: 'session'; readonly session: Session }
+type Message = { readonly type: 'wanted' } | { readonly type: 'session'; readonly session: Session }
+
+interface StoredSession extends Session {
+  /** The value of `lastLogout` when the session was stored. */
+  readonly lastLogout?: string
+}
+
+// A proxy may serve the consoles of several clusters from one origin.
+const NAME = `quorate.session ${location.pathname}`
 
 export function keepSession(): void {
-  // A proxy may serve the consoles of several clusters from one origin.
-  const name = `quorate.session ${location.pathname}`
-  const tabs = new BroadcastChannel(name)
+  const tabs = new BroadcastChannel(NAME)
   const tell: (message: Message) => void = tabs.postMessage.bind(tabs)
-  let previous = JSON.parse(sessionStorage.getItem(name) ?? 'null') as Session | null
-  startSession(previous)
+  const stored = JSON.parse(sessionStorage.getItem(NAME) ?? 'null') as StoredSession | null
+  /** The latest session that is no news to the other tabs. */
+  let shared: Session | null = stored
+  const keep = (current: Session | null): void => {
+    if (current === null) return sessionStorage.removeItem(NAME)
+    sessionStorage.setItem(NAME, JSON.stringify({ ...current, lastLogout: lastLogout.peek() }))
+    if (current !== shared) tell({ type: 'session', session: (shared = current) })
+  }
+  startSession(stored)
+  followLogouts()
+  // This tab was at another address during a logout.
+  if (stored !== null && (stored.lastLogout ?? '') !== lastLogout.value) endSession()
 
   effect(() => {
-    const current = session.value
-    const isNeeded = needsLogin.value
-    if (current === null) sessionStorage.removeItem(name)
-    else sessionStorage.setItem(name, JSON.stringify(current))
-    if (current !== previous)
-      tell(current ? { type: 'session', session: current } : { type: 'logged-out' })
-    else if (isNeeded) tell({ type: 'wanted' })
-    // The address may name a key that the next user may not read.
-    if (previous !== null && current === null && isNeeded) clearParameters()
-    previous = current
+    keep(session.value)
+    if (needsLogin.value) tell({ type: 'wanted' })
+  })
+  nextSession.subscribe((next) => {
+    if (next === undefined) return
+    keep(next)
+    void reportLogout().then(() => location.reload())
   })
   tabs.addEventListener('message', ({ data }: MessageEvent<Message>) => {
+    noticeLogout()
     const own = session.value
     if (data.type === 'session') {
       const isUsable =
         own === null || (own.user === data.session.user && own.token !== data.session.token)
-      if (needsLogin.value && isUsable) startSession(data.session)
-    } else if (own === null) return
-    else if (data.type === 'logged-out') logOut()
-    else if (!needsLogin.value) tell({ type: 'session', session: own })
+      if (needsLogin.value && isUsable) startSession((shared = data.session))
+    } else if (own !== null && !needsLogin.value) tell({ type: 'session', session: own })
   })
 }

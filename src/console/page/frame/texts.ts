@@ -20,14 +20,14 @@ export const t = translator({
   silent: ['This member is not responding.', '此成员没有响应。'],
   logIn: ['Log in', '登录'],
   logOut: ['Log out', '退出'],
+  logoutUnconfirmed: [
+    'You are logged out in this browser, but the server has not confirmed it. A copy of your token would work until it expires. This tab keeps trying while it is open.',
+    '您已在此浏览器中退出，但服务器尚未确认。令牌的副本在过期前仍然有效。只要此标签页保持打开，就会不断重试。',
+  ],
   userName: ['User', '用户'],
   password: ['Password', '密码'],
   logInWith: ['Log in with {name}', '通过 {name} 登录'],
   changePassword: ['Change password', '修改密码'],
-  oldPassword: ['Old password', '旧密码'],
-  newPassword: ['New password', '新密码'],
-  repeatedPassword: ['New password again', '再次输入新密码'],
-  passwordsDiffer: ['The new passwords do not match.', '两次输入的新密码不一致。'],
   passwordChanged: ['Your password has been changed.', '密码已修改。'],
   loginNoLeader: [
     'You cannot log in, because this member has no leader.',

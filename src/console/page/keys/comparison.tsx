@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { folderOf, shown, type Bytes } from '../bytes.ts'
+import { useCommands } from '../commands.ts'
 import { readFolder } from '../key-value.ts'
 import { mayWritePrefix } from '../own-permissions.ts'
 import { Dialog } from '../ui/dialog.tsx'
@@ -27,6 +28,7 @@ interface Compared {
 
 export function Comparison({ folder }: { readonly folder: Bytes }): JSX.Element {
   const isOpen = useSignal(false)
+  useCommands(() => [{ title: t('compare'), run: () => (isOpen.value = true) }])
   return (
     <>
       <button type="button" onClick={() => (isOpen.value = true)}>

@@ -2,6 +2,7 @@
 
 import type { JSX } from 'preact'
 import { shown, type Bytes } from '../bytes.ts'
+import { useCommands } from '../commands.ts'
 import { confirmWrite, type Offer } from '../ui/write-confirmation.tsx'
 import { askDeletion, DeletionWarning } from './deletion-warning.tsx'
 import { t } from './texts.ts'
@@ -20,6 +21,7 @@ export function FolderDeletion({ folder, count }: FolderDeletionProps): JSX.Elem
       hasMessage: true,
       typedName: shown(folder),
     })
+  useCommands(() => [{ title: t('deleteFolder'), run: ask }])
   return (
     <button type="button" class="danger" onClick={ask}>
       {t('deleteFolder')}

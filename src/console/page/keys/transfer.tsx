@@ -4,6 +4,7 @@ import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useRef } from 'preact/hooks'
 import type { Bytes } from '../bytes.ts'
+import { useCommands } from '../commands.ts'
 import { Problem } from '../ui/problem.tsx'
 import type { ExportFormat } from './export-file.ts'
 import { useTask } from './task.ts'
@@ -16,6 +17,7 @@ export function Export({ folder }: { readonly folder: Bytes }): JSX.Element {
   const { isBusy, error, start } = useTask()
   const save = async (): Promise<void> =>
     (await import('./files.ts')).exportFolder(folder, format.value)
+  useCommands(() => [{ title: t('export'), run: () => start(save) }])
   return (
     <>
       <span class="export">
@@ -39,6 +41,7 @@ export function Export({ folder }: { readonly folder: Bytes }): JSX.Element {
 export function Import({ folder }: { readonly folder: Bytes }): JSX.Element {
   const { isBusy, error, start } = useTask()
   const field = useRef<HTMLInputElement>(null)
+  useCommands(() => [{ title: t('import'), run: () => field.current?.click() }])
   return (
     <>
       <button type="button" aria-busy={isBusy} onClick={() => field.current?.click()}>

@@ -240,6 +240,22 @@ describe('an open watch', () => {
     },
   )
 
+  test('ends with its token if its member learns of the logout from a snapshot', async () => {
+    const { users, watches, member } = await watching()
+    const { cluster } = users
+    const token = await users.logIn('ann')
+    await cluster.run(users.get(member, 'a', token))
+    const ended = users.watch(member, token)
+    cluster.isolate(member)
+    const leader = await cluster.run(cluster.leader())
+    await cluster.run(leader.test.call('/loginpb.Login/Logout', { token }))
+    for (let i = 0; i < 30; i++) await users.put(leader, `a${i}`, users.root)
+    cluster.heal()
+    await cluster.until(() => watches[0]!.events.length === 30)
+    expect([ended.failed?.message, ended.events]).toEqual(['etcdserver: invalid auth token', []])
+    expect(await cluster.refusal(users.get(member, 'a', token))).toMatch(/invalid auth token/)
+  })
+
   test('sends a slow client nothing more, not even earlier events', async () => {
     const { users, watches, member } = await watching()
     const [slow] = watches
