@@ -92,8 +92,10 @@ describe.skipIf(isMissing(...NEEDS)).each(['simple', 'jwt'] as const)(
       await site.addUser('bob', 'root')
       const page = await open('#live', 'bob')
       await person.sees('Waiting for changes')
+      // A refused watch must be closed, because six open ones would block the login.
+      const closed = page.waitForEvent('requestfailed', (one) => one.url().endsWith('/watch'))
       await site.call('Auth.UserChangePassword', { name: 'bob', password: 'new' })
-      await person.sees(EXPIRED)
+      await Promise.all([closed, person.sees(EXPIRED)])
       for (let i = 0; i < 3; i++) await page.keyboard.press('Escape')
       await person.field('Password').fill('new')
       await person.button('Log in').click()
@@ -131,7 +133,9 @@ describe.skipIf(isMissing(...NEEDS)).each(['simple', 'jwt'] as const)(
     })
 
     test('an export comes back whole, through the commands of the palette', async () => {
-      await site.put('/orders/1767225600000', 'tea')
+      // In base64, this is more than nginx accepts by default.
+      const value = 'tea\n'.repeat(220_000)
+      await site.put('/orders/1767225600000', value)
       const page = await open('#keys?folder=/orders/')
       await person.field('Export format').selectOption('JSON')
       const [download] = await Promise.all([page.waitForEvent('download'), person.run('Export')])
@@ -144,7 +148,7 @@ describe.skipIf(isMissing(...NEEDS)).each(['simple', 'jwt'] as const)(
         .getByRole('button', { name: /^Write 1 key/ })
         .click()
       await person.sees('Wrote 1 key')
-      expect(await site.get('/orders/1767225600000')).toBe('tea')
+      expect((await site.get('/orders/1767225600000')) === value).toBe(true)
     })
 
     test('Live shows the changes from the time when its member was down', async () => {

@@ -240,7 +240,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     const person = await open('zh')
     await person.button(/^通过 .* 登录$/).click()
     await person.sees('公司账号登录被拒绝。')
-    await person.sees('the token names "sso/eve@example.com"')
+    await person.sees('the user "sso/eve@example.com" is unknown')
     await person.close()
   })
 

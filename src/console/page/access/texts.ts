@@ -38,8 +38,8 @@ export const t = translator({
     '这将结束 {name} 的所有登录，其客户端此后需要使用新密码。',
   ],
   passwordSet: ['The password of {name} has been changed.', '{name} 的密码已修改。'],
-  hasRoles: ['Roles: {list}.', '角色：{list}。'],
-  hasPermissions: ['Permissions: {list}.', '权限：{list}。'],
+  hasRoles: ['Roles: {list}', '角色：{list}'],
+  hasPermissions: ['Permissions: {list}', '权限：{list}'],
   accessChanged: [
     'Someone else has just changed this. Check it, and confirm again.',
     '其他人刚刚修改了此项。请核对后再次确认。',

@@ -1,6 +1,6 @@
 /**
- * The audit log: one line for each login, logout, rejection and administrative call. A line names the user,
- * the address and the call, and never contains a password, token or value.
+ * The audit log: one line for each login, logout, rejection and administrative call. A line names
+ * the user, the address and the call, and never contains a password, token or value.
  */
 
 import type { Logger } from '../../../base/ports.ts'

@@ -73,7 +73,7 @@ test('a token in use outlasts 100,000 later logins, and an unused one does not',
     for (const member of members) member.add('bob', Buffer.from(String(i)), 1000 + i)
     if (i % 10_000 !== 0) continue
     clock.advance(1000)
-    asked?.loginOf(token)?.user
+    asked?.loginOf(token)
   }
   expect([asked?.loginOf(token)?.user, other?.loginOf(token)?.user]).toEqual(['ann', undefined])
 })
