@@ -1,6 +1,6 @@
 /**
  * Keeps unsaved text for each user, in memory and in the tab's session storage. The storage
- * outlives a reload and a new login, but not the tab.
+ * outlives a reload and an expired login, but not the tab.
  */
 
 import { signal } from '@preact/signals'
@@ -81,6 +81,13 @@ export class DraftStore {
 
   remove(type: Draft['type'], key: Bytes): void {
     this.#entries.value = this.#without(type, key)
+    this.flush()
+  }
+
+  /** Removes the drafts of all users. */
+  clear(): void {
+    for (const id of this.#entries.peek().keys()) this.#dirty.add(id)
+    this.#entries.value = new Map()
     this.flush()
   }
 

@@ -2,7 +2,7 @@
 
 import type { JSX } from 'preact'
 import { shown } from '../bytes.ts'
-import { user } from '../session.ts'
+import { endedToken, user } from '../session.ts'
 import { editorLink, newKeyLink } from './address.ts'
 import { DraftStore, type Draft } from './draft-store.ts'
 import { t } from './texts.ts'
@@ -14,6 +14,9 @@ const STORE_MS = 300
 const PREFIX = `quorate.draft ${location.pathname} `
 
 export const drafts = new DraftStore(sessionStorage, PREFIX, () => user.value)
+
+// A draft holds the value that the user saw, so it must not outlast a logout.
+endedToken.subscribe((token) => token !== undefined && drafts.clear())
 
 let timer: number | undefined
 
