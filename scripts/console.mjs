@@ -5,6 +5,7 @@
 
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { transformSync } from 'esbuild'
 import { rolldown } from 'rolldown'
 import { ROOT } from './setup.mjs'
 
@@ -40,5 +41,6 @@ function styleSheet() {
     .toSorted()
   const shared = names.filter((name) => name.startsWith('styles'))
   const paths = [...new Set([...shared, ...names])].map((name) => join(SOURCE, name))
-  return [...LIBRARY_STYLES, ...paths].map((path) => readFileSync(path, 'utf8')).join('\n')
+  const text = [...LIBRARY_STYLES, ...paths].map((path) => readFileSync(path, 'utf8')).join('\n')
+  return transformSync(text, { loader: 'css', minify: true }).code
 }

@@ -499,7 +499,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     expect(await person.page.evaluate(leave)).toBe(true)
   })
 
-  test('offers a user only what their roles allow, and keeps their draft for their next login', async () => {
+  test('offers a user only what their roles allow, and deletes their draft at a logout', async () => {
     await using secured = await builtEmbed().startServer({ bcryptCost: 4 })
     const [securedUrl = ''] = secured.endpoints
     const root = new JsonClient(securedUrl)

@@ -90,8 +90,8 @@ describe.skipIf(isMissing(chromium))(suiteName('console screenshots', chromium),
     await person.sees('Recently removed')
     expect(await person.page.locator('summary').allTextContents()).toEqual([
       'web.skydns.local 2 passing 1 failing, not in DNS',
-      'db.skydns.local 1 passing ',
-      'mail.skydns.local 1 passing ',
+      'db.skydns.local 1 passing',
+      'mail.skydns.local 1 passing',
     ])
     expect(await person.page.title()).toBe('Services · shop-staging · Quorate')
   })
