@@ -159,7 +159,11 @@ export class CorruptionCheck {
   #raiseAlarms(point: StatePoint, answers: ReadonlyMap<MemberId, HashVerdict>): void {
     const { memberId } = this.#ports
     for (const { id, hash, expectedHash } of findCorruptMembers(memberId, point.hash, answers)) {
-      if (this.#ports.isAlarmed(id) || this.#raising.has(id)) continue
+      if (this.#raising.has(id)) continue
+      const isKnown = this.#ports.isAlarmed(id)
+      // Every round repeats the alarm, because a member with another log may have missed it.
+      inBackground('the corruption check', this.#raise(id))
+      if (isKnown) continue
       this.#ports.logger.error('found a corrupt member: its state differs at the same index', {
         'corrupt-member-id': id,
         index: point.index,
@@ -167,7 +171,6 @@ export class CorruptionCheck {
         'corrupt-hash': hash,
         hash: expectedHash,
       })
-      inBackground('the corruption check', this.#raise(id))
     }
   }
 

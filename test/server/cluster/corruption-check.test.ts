@@ -213,7 +213,7 @@ describe('a member whose state differs', () => {
     expect(cluster.raised).toEqual(['m2'])
   })
 
-  test('gets one alarm, and another after it was disarmed', async () => {
+  test('gets the alarm in every round, and is logged again only after it was disarmed', async () => {
     const cluster = new Cluster(3)
     cluster.apply(1, [cluster.node(3)])
     cluster.node(3).apply(99)
@@ -221,10 +221,12 @@ describe('a member whose state differs', () => {
       cluster.apply(i)
       await cluster.interval()
     }
-    expect(cluster.raised).toEqual(['m3'])
+    expect(cluster.raised).toEqual(['m3', 'm3', 'm3'])
+    expect(cluster.node(1).level('error')).toHaveLength(1)
     cluster.alarms.clear()
     await cluster.interval()
-    expect(cluster.raised).toEqual(['m3', 'm3'])
+    expect(cluster.alarms).toContain('m3')
+    expect(cluster.node(1).level('error')).toHaveLength(2)
   })
 
   test('gets no second alarm while the first is proposed, unless that fails', async () => {
