@@ -404,7 +404,7 @@ function listHint(name: string, local: readonly InitialMember[], remote: RemoteC
   const own = local.find((member) => member.name === name)?.peerUrls ?? []
   return remote.members.some(({ peerUrls }) => haveCommonUrl(own, peerUrls))
     ? 'list exactly these members in --initial-cluster'
-    : `${addHint(name, local)}, and use the --initial-cluster that it prints`
+    : `${addHint(name, local)}, use the --initial-cluster that it prints, and then run member promote`
 }
 
 type Paired =

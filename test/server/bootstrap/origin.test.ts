@@ -217,7 +217,7 @@ describe('joining', () => {
         '{ID:00000000000000aa Name:a PeerURLs:[http://127.0.0.1:1]} ' +
         '{ID:00000000000000bb Name:b PeerURLs:[http://127.0.0.1:2]}]}: member count is unequal: ' +
         'add this member with etcdctl member add c --learner --peer-urls=http://127.0.0.1:3, ' +
-        'and use the --initial-cluster that it prints',
+        'use the --initial-cluster that it prints, and then run member promote',
     )
   })
 
