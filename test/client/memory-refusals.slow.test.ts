@@ -105,7 +105,9 @@ describe.each([
     const config = await watchConfig('app/', { endpoints, onProblem: (one) => problems.push(one) })
     onTestFinished(() => config.close())
     await expect.poll(() => config.value).toEqual({ a: 'new' })
-    expect(problems.filter((problem) => problem.includes(REASON))).toEqual([`app/: ${REASON}`])
+    expect(problems.filter((problem) => problem.includes(REASON))).toEqual([
+      `app/: ${REASON}; the settings stay as they are`,
+    ])
   })
 
   test('a watch of a service reports the reason once, and keeps its connection', async () => {
