@@ -189,6 +189,8 @@ export interface CallerState {
   /** Empty while authentication is off. */
   readonly user: string
   readonly isAuthEnabled: boolean
+  /** Grows with each change of a user or a role. */
+  readonly authRevision: number
   /** True for everyone while authentication is off. */
   readonly isAdministrator: boolean
   /** The permissions of all the user's roles. */

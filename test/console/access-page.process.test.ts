@@ -132,6 +132,36 @@ describe.skipIf(isMissing(chromium))(suiteName('the Access page', chromium), () 
     }
   })
 
+  test("follows someone else's change", async () => {
+    await open()
+    await rowOf('ann').waitFor()
+    await auth('role/add', { name: 'newcomer' })
+    await rowOf('newcomer').waitFor()
+  })
+
+  test('reports the true result after a lost response', async () => {
+    const lose = (path: string): Promise<unknown> =>
+      person.page.route(`**/${path}`, (route) => route.fetch().then(() => route.abort()), {
+        times: 1,
+      })
+    await open()
+    await lose('auth/user/add')
+    await addUser('lost', 'first')
+    await expect.poll(() => person.field('Add user').inputValue()).toBe('')
+    await person.button('Log out').click()
+    await person.field('User').fill('lost')
+    await person.field('Password').fill('first')
+    await person.button('Log in').click()
+
+    await person.button('Change password').click()
+    await person.field('Old password').fill('first')
+    for (const label of ['New password', 'New password again'])
+      await person.field(label).fill('second')
+    await lose('login/changepw')
+    await inDialog('Save').click()
+    await person.sees('Your password has been changed.')
+  })
+
   test('the menu has no user once logins are off', async () => {
     await open()
     await auth('disable')

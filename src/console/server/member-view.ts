@@ -87,7 +87,13 @@ function callerOf(auth: AuthStore, identity: Identity): CallerState {
     .flatMap((role) => auth.role(role)?.permissions ?? [])
     .map(({ type, key, rangeEnd }) => ({ type, key: base64(key), rangeEnd: base64(rangeEnd) }))
   const isAdministrator = !auth.enabled || auth.isAdministrator(user)
-  return { user, isAuthEnabled: auth.enabled, isAdministrator, permissions }
+  return {
+    user,
+    isAuthEnabled: auth.enabled,
+    authRevision: auth.revision,
+    isAdministrator,
+    permissions,
+  }
 }
 
 function byName(a: ClusterMember, b: ClusterMember): number {

@@ -1,15 +1,16 @@
 /** Shows users, roles and permissions. Non-administrators see only their own. */
 
-import { useSignal } from '@preact/signals'
+import { computed, useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { useLoaded } from '../loaded.ts'
+import { member } from '../cluster-state.ts'
+import { useRefreshed } from '../keys/listing.ts'
 import { isAdministrator, isAuthEnabled } from '../own-permissions.ts'
-import { ask } from '../server.ts'
 import { IS_READ_ONLY } from '../shell-mode.ts'
 import { Page } from '../ui/page.tsx'
 import { PollStatus } from '../ui/poll-status.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
 import { readAccess, type Access, type Changes } from './access.ts'
+import { changeAccess } from './auth-calls.ts'
 import { LoginsOff } from './logins-off.tsx'
 import { PermissionCheck } from './permission-check.tsx'
 import { confirmRemoval } from './removal.tsx'
@@ -17,18 +18,16 @@ import { Roles } from './roles.tsx'
 import { t } from './texts.ts'
 import { Users } from './users.tsx'
 
+const authRevision = computed(() => member.value?.caller.authRevision ?? 0)
+
 export function AccessPage(): JSX.Element {
   const access = useSignal<Access | undefined>(undefined)
-  const error = useSignal<unknown>(undefined)
   const reload = async (): Promise<Access> => (access.value = await readAccess())
-  useLoaded(async () => void (await reload()), error, [isAdministrator.value])
+  const error = useRefreshed(async () => void (await reload()), authRevision.value)
   const add: Changes['add'] = async (path, request) => {
-    await ask(`v3/auth/${path}`, request)
-    // The change is made, so a failed reload is the page's error and not the form's.
-    error.value = await reload().then(
-      () => undefined,
-      (thrown: unknown) => thrown,
-    )
+    await changeAccess(path, request)
+    // The change is made. If this reload fails, the page follows the new revision later.
+    await reload().catch(() => undefined)
   }
   const allowed: Changes = {
     add,

@@ -11,6 +11,8 @@ import type { Changes } from './access.ts'
 interface AdditionProps {
   readonly title: string
   readonly path: string
+  /** A repeated call could not tell one of these from its own work. */
+  readonly taken: readonly { readonly name: string }[]
   readonly hasPassword?: boolean
   readonly changes: Changes
 }
@@ -18,6 +20,7 @@ interface AdditionProps {
 export function Addition({
   title,
   path,
+  taken,
   hasPassword = false,
   changes,
 }: AdditionProps): JSX.Element {
@@ -25,6 +28,7 @@ export function Addition({
   const password = useSignal('')
   const { onSubmit, isBusy, error } = useSubmission(async () => {
     if (name.value !== name.value.trim()) throw new Error(t('outerBlanks'))
+    if (taken.some((one) => one.name === name.value)) throw new Error(t('existsError'))
     checkPassword(password.value)
     await changes.add(path, { name: name.value, ...(hasPassword && { password: password.value }) })
     name.value = password.value = ''

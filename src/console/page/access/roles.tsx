@@ -20,7 +20,9 @@ export function Roles({ access, changes }: AccessProps): JSX.Element {
           ))}
         </tbody>
       </table>
-      {changes && <Addition title={t('addRole')} path="role/add" changes={changes} />}
+      {changes && (
+        <Addition title={t('addRole')} path="role/add" taken={access.roles} changes={changes} />
+      )}
     </>
   )
 }

@@ -44,6 +44,14 @@ export const t = translator({
     'Someone else has just changed this. Check it, and confirm again.',
     '其他人刚刚修改了此项。请核对后再次确认。',
   ],
+  accessUnknown: [
+    'The response was lost. This page shows whether the change was applied once the server is back.',
+    '响应已丢失。服务器恢复后，本页会显示改动是否生效。',
+  ],
+  passwordUnknown: [
+    'The response was lost, so either the old or the new password applies. Try the new one first.',
+    '响应已丢失，现在有效的可能是旧密码或新密码。请先尝试新密码。',
+  ],
   alreadyGone: ['Someone else has already removed this.', '其他人已经删除了此项。'],
   ownOnly: [
     'Only administrators can see other users and their roles.',

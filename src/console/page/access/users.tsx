@@ -3,7 +3,6 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { ROOT_ROLE } from '../permissions.ts'
-import { ask, logIn } from '../server.ts'
 import { user as ownName } from '../session.ts'
 import { PasswordDialog } from '../ui/password-dialog.tsx'
 import { Problem } from '../ui/problem.tsx'
@@ -12,6 +11,7 @@ import { showToast } from '../ui/toast.tsx'
 import { t } from './texts.ts'
 import type { AccessProps, Removal, User } from './access.ts'
 import { Addition } from './addition.tsx'
+import { changeAccess, changeOwnPassword } from './auth-calls.ts'
 import { ChipRow } from './chip-row.tsx'
 import { Chip } from './chip.tsx'
 
@@ -25,7 +25,15 @@ export function Users({ access, changes }: AccessProps): JSX.Element {
           ))}
         </tbody>
       </table>
-      {changes && <Addition title={t('addUser')} path="user/add" hasPassword changes={changes} />}
+      {changes && (
+        <Addition
+          title={t('addUser')}
+          path="user/add"
+          taken={access.users}
+          hasPassword
+          changes={changes}
+        />
+      )}
     </>
   )
 }
@@ -89,9 +97,8 @@ function RoleGrant({ roles, grant }: RoleGrantProps): JSX.Element {
 function PasswordReset({ name }: { readonly name: string }): JSX.Element {
   const isOpen = useSignal(false)
   const run = async (password: string): Promise<void> => {
-    await ask('v3/auth/user/changepw', { name, password })
-    // The change has ended all logins of that user, which may include this one.
-    if (name === ownName.value) await logIn(name, password)
+    if (name === ownName.value) await changeOwnPassword('v3/auth/user/changepw', { name, password })
+    else await changeAccess('user/changepw', { name, password })
     showToast({ text: t('passwordSet', { name }) })
   }
   return (

@@ -2,8 +2,8 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
+import { changeOwnPassword } from '../access/auth-calls.ts'
 import { useCommands } from '../commands.ts'
-import { ask, logIn } from '../server.ts'
 import { user } from '../session.ts'
 import { PasswordDialog } from '../ui/password-dialog.tsx'
 import { showToast } from '../ui/toast.tsx'
@@ -31,9 +31,6 @@ export function OwnPassword(): JSX.Element {
 }
 
 async function change(password: string, old: string): Promise<void> {
-  const name = user.value
-  await ask('v3/login/changepw', { name, old_password: old, password })
-  // The change has ended this session's token.
-  await logIn(name, password)
+  await changeOwnPassword('v3/login/changepw', { name: user.value, old_password: old, password })
   showToast({ text: t('passwordChanged') })
 }
