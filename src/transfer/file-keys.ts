@@ -45,6 +45,8 @@ export class FileError extends Error {
 export class FileKeys {
   /** The keys are full names, as in a dump of another store, and not names below a folder. */
   isAbsolute = false
+  /** The folder that such a file was made from, if it says so. */
+  folder: Bytes | undefined
   /** The file spells out each value as it is stored, so none stands for a list or an empty map. */
   isVerbatim = false
   /** The keys that are left out because they belong to a lease. */

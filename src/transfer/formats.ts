@@ -109,12 +109,13 @@ export function placeKeys(file: FileKeys, folder: Bytes, source?: Bytes): Placed
 }
 
 /**
- * Guesses the folder that a file with full names was made from: `folder` if that holds all its
- * keys, and otherwise the deepest one that does. Returns undefined for any other file.
+ * Proposes the folder to replace in a file with full names: `folder` if that holds all its keys,
+ * or else the file's own, or else the deepest that holds them. Returns undefined for other files.
  */
 export function folderOfFile(file: FileKeys, folder: Bytes): Bytes | undefined {
   if (!file.isAbsolute) return undefined
   if (placeKeys(file, folder, folder).outside === 0) return folder
+  if (file.folder !== undefined) return file.folder
   let shared: string = file.entries[0]?.key ?? ''
   for (const { key } of file.entries) {
     while (!key.startsWith(shared)) shared = shared.slice(0, -1)

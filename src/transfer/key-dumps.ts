@@ -43,6 +43,8 @@ export function keysOfDump(root: Tree, options: FileReadOptions): FileKeys | und
   if (root.type === 'list') {
     keys.isVerbatim = root.items.every((item) => isUnleased(fieldsOf(item)))
     if (options.listValues === undefined && !keys.isVerbatim) checkNotEncoded(root.items)
+    const folder = keys.isVerbatim ? fieldsOf(root.items[0])('folder') : undefined
+    if (folder?.type === 'scalar') keys.folder = fromShown(toText(folder.value) ?? '')
     for (const item of root.items) addListed(keys, item, options)
     return keys
   }

@@ -108,6 +108,13 @@ test.each(FORMATS)('an import of a %s export has every key and value', (format) 
   fc.assert(law, { numRuns: 300 * TEST_FACTOR })
 })
 
+test('a JSON export keeps its levels in another folder', () => {
+  const [from, into] = [fromText('/n/'), fromText('/st/')]
+  const keys = readKeys(exportFile(entriesOf(from, [['only/deep/k', from]]), from, 'json'), 'json')
+  const { entries } = placeKeys(keys, into, folderOfFile(keys, into))
+  expect(entries.map(({ key }) => key)).toEqual(['/st/only/deep/k'])
+})
+
 test('a JSON export is still taken literally after a tool has reformatted it', () => {
   const entries = entriesOf('/f/', [['a', fromText('aGk=')]])
   const file = Buffer.from(exportFile(entries, fromText('/f/'), 'json')).toString()

@@ -274,7 +274,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     expect(download.suggestedFilename()).toMatch(/^listed-[\d-]{15}\.json$/)
     const file = readFileSync(await download.path(), 'utf8')
     expect(JSON.parse(file)).toEqual([
-      { key: '/listed/raw', leased: false, base64: '/wA=' },
+      { key: '/listed/raw', folder: '/listed/', leased: false, base64: '/wA=' },
       { key: '/listed/é', leased: false, value: '010' },
     ])
 
@@ -310,7 +310,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     await person.sees('1 key will be deleted')
     await person.isAccessible()
     await inDialog('Write 2 keys and delete 1').click()
-    await person.sees('Wrote 3 keys.')
+    await person.sees('Wrote or deleted 3 keys.')
     await inDialog('Close').click()
     const { kvs } = await client.call('v3/kv/range', {
       key: base64('/moved/'),

@@ -46,6 +46,28 @@ describe.skipIf(isMissing(chromium))(suiteName('the forms that write', chromium)
     await person.sees('Created /bare/a.')
   })
 
+  test('a copy of a secret stays masked in its preview', async () => {
+    await steps.client.put('/from/secrets/db', 'hunter2')
+    await steps.client.put('/into/db', 'plain')
+    const person = await steps.open('#keys?folder=/into/')
+    await person.button('Compare').click()
+    await person.field('Other folder').fill('/from/secrets/')
+    await person.page.keyboard.press('Enter')
+    await person.field('db').check()
+    await steps.inDialog('Copy 1 key to /into/…').click()
+    await steps.dialog.locator('details .secret').first().waitFor()
+    expect(await person.page.content()).not.toContain('hunter2')
+  })
+
+  test('As it was says when its comparison is old', async () => {
+    const { header } = await steps.client.call('v3/kv/put', { key: btoa('/aged/a') })
+    const person = await steps.open(`#past?folder=/aged/&rev=${header.revision}`)
+    await person.sees('Nothing to do')
+    await steps.client.put('/aged/b', '1')
+    await person.button('Refresh').click()
+    await person.sees('1 key will be deleted')
+  })
+
   test('As it was adds the last slash, and Show keeps the revision', async () => {
     const { client } = steps
     await client.putAll(['app', 'app2'].map((name) => [`/shop/${name}/a`, '1']))

@@ -6,6 +6,7 @@
 import type { JSX } from 'preact'
 import type { ChangesResponse, KeyChange } from '../../changes-types.ts'
 import { fromBase64, shown, type Bytes } from '../bytes.ts'
+import { member } from '../cluster-state.ts'
 import { Clock } from '../ui/time.tsx'
 import { WriteMessage } from '../ui/write-message.tsx'
 import { UndoButton } from '../undo/undo-button.tsx'
@@ -20,8 +21,10 @@ interface JointProps {
 }
 
 export function JointChanges({ prefix, groups }: JointProps): JSX.Element | null {
+  const oldest = member.value?.oldest?.revision ?? 0
   const joint = [...byRevision(groups)]
-    .filter(([, changes]) => changes.length > 1)
+    // A revision can be undone only while the one before it is kept.
+    .filter(([revision, changes]) => changes.length > 1 && revision > oldest)
     .sort(([a], [b]) => b - a)
     .slice(0, REVISIONS_SHOWN)
   if (joint.length === 0) return null

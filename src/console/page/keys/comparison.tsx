@@ -157,7 +157,15 @@ function copyOf(rows: readonly ComparedKey[], folder: Bytes, other: Bytes): Appl
     return copyOf(kept, folder, other)
   }
   const entries = rows.map(({ name, there }) => ({ key: (folder + name) as Bytes, value: there }))
-  return { name: folder, isFolder: true, source: shown(other), entries, surplus: [], reread }
+  return {
+    name: folder,
+    isFolder: true,
+    source: shown(other),
+    origin: other,
+    entries,
+    surplus: [],
+    reread,
+  }
 }
 
 function actionText(chosen: readonly ComparedKey[], folder: string): string {

@@ -12,7 +12,7 @@ export function exportFile(
   folder: Bytes,
   format: ExportFormat,
 ): Uint8Array<ArrayBuffer> {
-  if (format === 'json') return new TextEncoder().encode(jsonOf(entries))
+  if (format === 'json') return new TextEncoder().encode(jsonOf(entries, folder))
   const inside = entries.map(({ key, value }) => ({
     key: key.slice(folder.length) as Bytes,
     value,
@@ -21,11 +21,13 @@ export function exportFile(
 }
 
 /** Lists the keys by their full names. Programs read this format, and key-dumps.ts imports it. */
-function jsonOf(entries: readonly FileEntry[]): string {
-  const lines = entries.map(({ key, value }) => {
+function jsonOf(entries: readonly FileEntry[], folder: Bytes): string {
+  const lines = entries.map(({ key, value }, at) => {
+    // An import into another folder replaces this one. The keys alone would not show it.
+    const origin = at === 0 ? { folder: shown(folder) } : {}
     const text = toText(value)
     const content = text === undefined ? { base64: toBase64(value) } : { value: text }
-    return `  ${JSON.stringify({ key: shown(key), leased: false, ...content })}`
+    return `  ${JSON.stringify({ key: shown(key), ...origin, leased: false, ...content })}`
   })
   return `[\n${lines.join(',\n')}\n]\n`
 }

@@ -60,7 +60,7 @@ async function importOf(
   const others = outside === 0 ? [] : [t('importOutside', { count: outside })]
   const notes = [...others, ...leased, ...keys.warnings]
   const placement = { from, move: (into: Bytes, own?: Bytes) => importOf(source, keys, into, own) }
-  return { name: folder, isFolder: true, source, entries, surplus, notes, placement }
+  return { name: folder, isFolder: true, source, origin: from, entries, surplus, notes, placement }
 }
 
 /** Names the file after the folder and the local time, as in `config-prod-2026-01-31-0941`. */

@@ -41,12 +41,13 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
   const hasSecret = useMemo(() => containsSecret(kv?.value ?? ''), [kv])
   // A draft stays within reach, even if its key is gone or can no longer be read or written.
   const mayEdit = draft ? kv !== undefined || error.value !== undefined : isText && mayWrite(name)
-  const isEditing = mayEdit && parameter('edit') !== undefined
+  const isAsked = mayEdit && parameter('edit') !== undefined
   // This is decided as the editor opens, so that typing a secret does not hide the editor.
   const opensSecret = useMemo(
     () => hasSecret || containsSecret(draft?.text ?? ''),
-    [isEditing, isEditing || hasSecret],
+    [isAsked, isAsked || hasSecret],
   )
+  const isEditing = isAsked && !isMasked(name, opensSecret)
   const openEditor = (): void => {
     setParameters({ edit: '1' })
     // The user asks for the value by editing it. An address that opens the editor does not.
@@ -88,9 +89,7 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
       )}
       <Problem error={error.value} />
       {isEditing ? (
-        <Secret name={name} hasSecret={opensSecret}>
-          <Editor name={name} current={kv} onOutdated={(current) => (known.value = current)} />
-        </Secret>
+        <Editor name={name} current={kv} onOutdated={(current) => (known.value = current)} />
       ) : (
         <>
           {draft && <DraftNotice name={name} onContinue={openEditor} />}

@@ -38,16 +38,16 @@ export const t = translator({
   leasesShown: ['Showing {shown} of {count} leases.', '共 {count} 个租约，显示其中 {shown} 个。'],
 
   release: ['Release', '释放'],
-  revoke: ['Revoke', '撤销'],
+  revoke: ['Revoke', '吊销'],
   releaseAndDelete: ['Release and delete {count} {count|key|keys}', '释放并删除 {count} 个键'],
-  revokeAndDelete: ['Revoke and delete {count} {count|key|keys}', '撤销并删除 {count} 个键'],
+  revokeAndDelete: ['Revoke and delete {count} {count|key|keys}', '吊销并删除 {count} 个键'],
   confirmRelease: ['Release {lock}?', '释放 {lock} 吗？'],
   confirmDelete: ['Delete {key}?', '删除 {key} 吗？'],
-  confirmRevoke: ['Revoke lease {lease}?', '撤销租约 {lease} 吗？'],
+  confirmRevoke: ['Revoke lease {lease}?', '吊销租约 {lease} 吗？'],
   theClient: ['the client', '该客户端'],
   revokes: [
     'This revokes the lease of {name}, and deletes {keys}.',
-    '这将撤销 {name} 的租约，并删除 {keys}。',
+    '这将吊销 {name} 的租约，并删除 {keys}。',
   ],
   deletesKey: ['This deletes {key}, which has no lease.', '这将删除没有租约的键 {key}。'],
   stillAlive: [
@@ -56,7 +56,7 @@ export const t = translator({
   ],
   nextUp: ['{name} is next in line.', '下一个是 {name}。'],
   released: ['Released {lock}.', '已释放 {lock}。'],
-  revoked: ['Revoked lease {lease}.', '已撤销租约 {lease}。'],
+  revoked: ['Revoked lease {lease}.', '已吊销租约 {lease}。'],
   deleted: ['Deleted {key}.', '已删除 {key}。'],
   leaseGone: ['This lease has already ended.', '该租约已结束。'],
   placeGone: [

@@ -9,6 +9,7 @@ import { linkTo, parameter } from '../route.ts'
 import { ask } from '../server.ts'
 import { dateText } from '../time-text.ts'
 import { Loading } from '../ui/loading.tsx'
+import { OldNotice } from '../ui/old-notice.tsx'
 import { Page } from '../ui/page.tsx'
 import { Problem } from '../ui/problem.tsx'
 import { Secret } from '../ui/secret.tsx'
@@ -43,13 +44,14 @@ function Past({
   readonly request: PastRequest
 }): JSX.Element {
   const response = useSignal<PastResponse | undefined>(undefined)
+  const refreshes = useSignal(0)
   const error = useSignal<unknown>(undefined)
   const load = async (): Promise<void> => {
     response.value = await ask<PastResponse>('api/past', request)
     const { value } = response
     // Without a moment, the address would show something else after the next change.
     if (value.type === 'found' && request.revision === undefined && request.at === undefined) {
-      history.replaceState(null, '', linkToPast(name, { rev: value.revision }))
+      history.replaceState(history.state, '', linkToPast(name, { rev: value.revision }))
     }
   }
   useLoaded(load, error, [])
@@ -69,7 +71,12 @@ function Past({
         error.value === undefined && <Loading />
       ) : past.type === 'found' ? (
         <>
-          <ToNow key={revertCount.value} name={name} past={past} />
+          <ToNow
+            key={`${revertCount.value} ${refreshes.value}`}
+            name={name}
+            past={past}
+            onRefresh={() => refreshes.value++}
+          />
           <Entries name={name} first={past} />
         </>
       ) : (
@@ -139,9 +146,11 @@ function localText(time: number): string {
 function ToNow({
   name,
   past: { revision, time },
+  onRefresh,
 }: {
   readonly name: Bytes
   readonly past: PastFolder
+  readonly onRefresh: () => void
 }): JSX.Element {
   const target = { name, isFolder: true, revision }
   const loaded = usePreview(target)
@@ -157,6 +166,7 @@ function ToNow({
         {t('atRevision', { revision: String(revision) })}
         {time !== null && ` · ${t('writtenAt', { time: dateText(time) })}`}
       </p>
+      {preview?.next === null && <OldNotice revision={preview.revision} onRefresh={onRefresh} />}
       <Preview {...loaded} />
     </section>
   )

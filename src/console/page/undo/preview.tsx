@@ -19,7 +19,7 @@ import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
 import { MaskedText, maskedText } from '../ui/secret.tsx'
 import { excerptText } from './excerpt-text.ts'
-import type { RevertTarget } from './revert-target.ts'
+import { maskingName, type RevertTarget } from './revert-target.ts'
 import { differentCount, exceededQuotas, previewSteps } from './steps.ts'
 import { t, textsOf } from './texts.ts'
 
@@ -139,7 +139,7 @@ function Row({ target, sample, isOpen }: RowProps & { readonly isOpen: boolean }
               .map((value) =>
                 value === null
                   ? t('absentNow')
-                  : maskedText(name, excerptText(value, 48), value.hasSecret),
+                  : maskedText(maskingName(target, name), excerptText(value, 48), value.hasSecret),
               )
               .join(' → ')}
           </code>
@@ -169,7 +169,11 @@ function Values({ target, sample }: RowProps): JSX.Element {
   useLoaded(load, error, [])
   if (error.value !== undefined) return <Problem error={error.value} />
   return values.value ? (
-    <MaskedDifference name={name} before={values.value[0]} after={values.value[1]} />
+    <MaskedDifference
+      name={maskingName(target, name)}
+      before={values.value[0]}
+      after={values.value[1]}
+    />
   ) : (
     <Loading />
   )

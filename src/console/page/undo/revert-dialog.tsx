@@ -72,7 +72,13 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
       {sum === undefined ? (
         <Preview {...loaded} />
       ) : (
-        <Result target={target} sum={sum} count={count} isRunning={isRunning} />
+        <Result
+          target={target}
+          sum={sum}
+          count={count}
+          deletes={deleted > 0}
+          isRunning={isRunning}
+        />
       )}
       <SchemaProblems problems={problems} />
       <Problem error={error.value} />
@@ -126,7 +132,11 @@ function rootName(target: RevertTarget): string | undefined {
 }
 
 function headingOf(target: RevertTarget): [title: string, detail: string] {
-  if ('entries' in target) return [t('applyTitle'), t('fromSource', { source: target.source })]
+  if ('entries' in target)
+    return [
+      t(target.placement ? 'applyTitle' : 'copyTitle'),
+      t('fromSource', { source: target.source }),
+    ]
   if ('revision' in target) {
     const title = t(target.isFolder ? 'putFolderBack' : 'backToValue')
     return [title, t('asAtRevision', { revision: String(target.revision) })]
@@ -145,10 +155,11 @@ interface ResultProps {
   readonly sum: RevertResponse
   /** The number of keys that the preview promised. */
   readonly count: number
+  readonly deletes: boolean
   readonly isRunning: boolean
 }
 
-function Result({ target, sum, count, isRunning }: ResultProps): JSX.Element {
+function Result({ target, sum, count, deletes, isRunning }: ResultProps): JSX.Element {
   const t = textsOf(target)
   const { reverted: done, next, revisions, isInDoubt } = sum
   const isDone = next === null
@@ -159,7 +170,7 @@ function Result({ target, sum, count, isRunning }: ResultProps): JSX.Element {
         role="status"
       >
         {isDone
-          ? t('done', { count: done })
+          ? t(deletes && 'entries' in target ? 'doneBoth' : 'done', { count: done })
           : t(isRunning ? 'progress' : 'stopped', { done, count })}
         {isInDoubt && ` ${t(isRunning ? 'findingOut' : 'maybeMore')}`}
         {!isRunning && revisions.length > 1 && <span> {t('undoLater')}</span>}

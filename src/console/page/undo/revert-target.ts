@@ -1,5 +1,6 @@
 /** The subjects of the revert dialog. */
 
+import { looksSecret } from '../../../transfer/secret-names.ts'
 import type { Bytes } from '../bytes.ts'
 
 interface Keys {
@@ -24,6 +25,8 @@ export interface Back extends Keys {
 export interface Apply extends Keys {
   /** The name of that file or folder. */
   readonly source: string
+  /** The folder in which the keys were, if that is known. */
+  readonly origin?: Bytes | undefined
   /** A key without a value is deleted. */
   readonly entries: readonly { readonly key: Bytes; readonly value: Bytes | undefined }[]
   /** The folder's keys that the source lacks. The user may choose to delete them too. */
@@ -43,3 +46,10 @@ export interface Placement {
 }
 
 export type RevertTarget = Undo | Back | Apply
+
+/** Returns the name that decides whether a key is masked. A secret stays one in a copy. */
+export function maskingName(target: RevertTarget, key: Bytes): Bytes {
+  if (!('entries' in target) || target.origin === undefined) return key
+  const original = (target.origin + key.slice(target.name.length)) as Bytes
+  return looksSecret(original) ? original : key
+}

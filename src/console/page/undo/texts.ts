@@ -93,6 +93,8 @@ const TEXTS = {
   resume: ['Continue', '继续'],
   redo: ['Undo this revert', '撤销这次还原'],
   applyTitle: ['Import', '导入'],
+  copyTitle: ['Copy', '复制'],
+  doneBoth: ['Wrote or deleted {count} {count|key|keys}.', '已写入或删除 {count} 个键。'],
   fromSource: ['from {source}', '来自 {source}'],
   prune: [
     'Also delete the {count} {count|key|keys} that {source} lacks',
