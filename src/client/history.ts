@@ -82,7 +82,7 @@ export function problemWith(found: pb.RevisionAtResponse, timeMs: number): strin
 export function explainAbsence(error: unknown): never {
   if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
   const message =
-    'this server records no times of changes, because it is etcd or Quorate 0.2.0 or older; ' +
+    'this server records no times of changes, because it is etcd; ' +
     'use --rev with get or watch instead'
   throw new Error(message, { cause: error })
 }

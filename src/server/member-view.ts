@@ -51,7 +51,7 @@ export interface MemberView {
   readonly commitWatch: Pick<CommitWatch, 'isStalled'>
   readonly reads: SlicedReads
   readonly peers: Pick<Peers, 'activeSinceMs' | 'roundTripMs'>
-  readonly reports: Pick<MemberReports, 'of' | 'with' | 'isOlder' | 'absentMs'>
+  readonly reports: Pick<MemberReports, 'of' | 'with' | 'absentMs'>
   readonly clients: Pick<ClientListService, 'list'>
   readonly leaseLoop: LeaseLoop
   readonly access: KeyAccess

@@ -180,5 +180,5 @@ test('history pages through one large revision, up to --limit', async () => {
 test('a server without the History service is named in one sentence', async () => {
   const call = (): Promise<never> => Promise.reject(new CallError(STATUS.UNIMPLEMENTED, 'unknown'))
   const client = Object.assign(new EtcdClient(OFFLINE), { call })
-  await expect(revisionAt(client, 0)).rejects.toThrow('it is etcd or Quorate 0.2.0 or older')
+  await expect(revisionAt(client, 0)).rejects.toThrow('because it is etcd; ')
 })

@@ -6,7 +6,7 @@ import { visibleName } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
 import { tableLines } from '../formats/table.ts'
 import { isPretty, jsonLine, print, warn } from '../output.ts'
-import { needsRelease, USAGE_RELEASE, warnOfMissing } from './settings-gaps.ts'
+import { explainAbsence, warnOfMissing } from './settings-gaps.ts'
 
 type Amounts = Omit<ClientUse, 'name' | 'address'>
 
@@ -22,7 +22,7 @@ export async function listClients({ flags, client }: Invocation): Promise<void> 
   const { clients, more, missing, otherLeases } = await client
     .service(ClientsService)
     .list({})
-    .catch(needsRelease(USAGE_RELEASE))
+    .catch(explainAbsence)
   const names = totalsByName(clients)
   if (flags.writeOut === 'json') {
     print([
@@ -36,7 +36,7 @@ export async function listClients({ flags, client }: Invocation): Promise<void> 
     if (otherLeases > 0)
       warn(`Not listed: ${counted(otherLeases, 'lease')} whose client is unknown.`)
   }
-  warnOfMissing(missing, 'so its clients are not listed', USAGE_RELEASE)
+  warnOfMissing(missing, 'so its clients are not listed')
 }
 
 /** Sorted by memory, the largest first. Clients without a name share one total. */

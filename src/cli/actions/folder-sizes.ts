@@ -16,7 +16,7 @@ import { keyOfText } from '../raw-text.ts'
 import { keyText } from '../revert/revert-text.ts'
 import { jsonName } from './folder-list.ts'
 import { withReadableKeys } from './readable-keys.ts'
-import { needsRelease, USAGE_RELEASE } from './settings-gaps.ts'
+import { explainAbsence } from './settings-gaps.ts'
 
 export interface DuFlags {
   readonly limit?: number
@@ -39,7 +39,7 @@ export async function du({
   const request = { key: keyOfText(prefix), limit, serializable: consistency === 's' }
   const sizes = await new Progress()
     .during((progress) => resultOf(client.service(UsageService).sizes(request), progress))
-    .catch(needsRelease(USAGE_RELEASE))
+    .catch(explainAbsence)
     .catch(async (error: unknown) => {
       throw await withReadableKeys(error, client, options.user?.name)
     })

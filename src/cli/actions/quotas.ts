@@ -11,7 +11,7 @@ import { jsonLine, print, warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
 import { keyText } from '../revert/revert-text.ts'
 import { jsonName } from './folder-list.ts'
-import { needsRelease, USAGE_RELEASE, warnOfMissing } from './settings-gaps.ts'
+import { explainAbsence, warnOfMissing } from './settings-gaps.ts'
 
 const EXIT_INCOMPLETE = 3
 
@@ -39,7 +39,7 @@ export async function setQuota({
   if (!prefix.endsWith('/'))
     warn('Note: without a final slash, the quota also limits every longer name with this prefix')
   if (shareOf(quota) >= 1) warn(`Warning: the folder already uses ${percentText(quota)} of it`)
-  warnOfMissing(missing, 'so writes through it are not limited yet', USAGE_RELEASE)
+  warnOfMissing(missing, 'so writes through it are not limited yet')
   return missing.length === 0 ? 0 : EXIT_INCOMPLETE
 }
 
@@ -81,7 +81,7 @@ export async function deleteQuota({
 }
 
 async function quotasOf(client: EtcdClient): Promise<readonly QuotaUse[]> {
-  return (await client.service(UsageService).quotas({}).catch(needsRelease(USAGE_RELEASE))).quotas
+  return (await client.service(UsageService).quotas({}).catch(explainAbsence)).quotas
 }
 
 function shareOf({ usedKeys, maxKeys, usedBytes, maxBytes }: QuotaUse): number {

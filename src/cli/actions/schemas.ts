@@ -9,10 +9,7 @@ import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { findInvalidSchemas, remoteCheck, schemaProblems } from '../../client/schema-check.ts'
 import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
-import {
-  MissingMember_Reason as Reason,
-  SettingsService,
-} from '../../codec/generated/settingspb.ts'
+import { SettingsService } from '../../codec/generated/settingspb.ts'
 import { visible } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
 import { checkFolders, storedRule } from '../files/folder-schemas.ts'
@@ -89,10 +86,7 @@ export async function deleteSchema({
   if (deleted === 0) throw noSchema(pattern)
   const { missing } = await client.service(SettingsService).awaitSchemas({}).catch(explainAbsence)
   print([`Deleted the schema ${keyText(keyOfText(pattern))}.`])
-  warnOfMissing(
-    missing.filter(({ reason }) => reason !== Reason.OLDER),
-    'so it may still check the schema',
-  )
+  warnOfMissing(missing, 'so it may still check the schema')
 }
 
 export async function checkSchemas({

@@ -24,7 +24,7 @@ export const ENUMS: Readonly<Record<string, Readonly<Record<string, number>>>> =
     FUTURE: 4,
   },
   'historypb.Change.Origin': { UNKNOWN: 0, REQUEST: 1, LEASE_EXPIRY: 2 },
-  'settingspb.MissingMember.Reason': { UNREACHABLE: 0, OLDER: 1, BEHIND: 2 },
+  'settingspb.MissingMember.Reason': { UNREACHABLE: 0, BEHIND: 2 },
   'grpc.health.v1.HealthCheckResponse.ServingStatus': {
     UNKNOWN: 0,
     SERVING: 1,

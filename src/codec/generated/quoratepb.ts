@@ -1915,7 +1915,7 @@ export interface PeerRequest {
     | { readonly case: 'leaseRemainder'; readonly value: LeaseRemainder }
     | { readonly case: 'promotion'; readonly value: MemberPromotion }
     | { readonly case: 'stateHash'; readonly value: StateHash }
-    | { readonly case: 'capabilities'; readonly value: Capabilities }
+    | { readonly case: 'ping'; readonly value: Ping }
     | { readonly case: 'report'; readonly value: ReportRequest }
     | undefined
 }
@@ -1926,7 +1926,7 @@ export interface PeerRequestInput {
     | { readonly case: 'leaseRemainder'; readonly value: LeaseRemainderInput }
     | { readonly case: 'promotion'; readonly value: MemberPromotionInput }
     | { readonly case: 'stateHash'; readonly value: StateHashInput }
-    | { readonly case: 'capabilities'; readonly value: CapabilitiesInput }
+    | { readonly case: 'ping'; readonly value: PingInput }
     | { readonly case: 'report'; readonly value: ReportRequestInput }
     | undefined
 }
@@ -1962,7 +1962,7 @@ export function readPeerRequest(reader: Reader): PeerRequest {
       }
       case 0x2a: {
         const outer = reader.enter()
-        request = { case: 'capabilities', value: readCapabilities(reader) }
+        request = { case: 'ping', value: readPing(reader) }
         reader.leave(outer)
         break
       }
@@ -1995,8 +1995,8 @@ export function sizeOfPeerRequest(message: PeerRequestInput): number {
     case 'stateHash':
       size += 1 + sizeOfDelimited(sizeOfStateHash(request.value))
       break
-    case 'capabilities':
-      size += 1 + sizeOfDelimited(sizeOfCapabilities(request.value))
+    case 'ping':
+      size += 1 + sizeOfDelimited(sizeOfPing(request.value))
       break
     case 'report':
       size += 1 + sizeOfDelimited(sizeOfReportRequest(request.value))
@@ -2037,9 +2037,9 @@ export function writePeerRequest(buffer: Buffer, end: number, message: PeerReque
         buffer[--pos] = 0x22
       }
       break
-    case 'capabilities':
+    case 'ping':
       {
-        const start = writeCapabilities(buffer, pos, request.value)
+        const start = writePing(buffer, pos, request.value)
         pos = writeLength(buffer, start, pos - start)
         buffer[--pos] = 0x2a
       }
@@ -2072,7 +2072,7 @@ export interface PeerResponse {
     | { readonly case: 'leaseRemainder'; readonly value: LeaseRemainder }
     | { readonly case: 'promotion'; readonly value: MemberPromotion }
     | { readonly case: 'stateHash'; readonly value: StateHash }
-    | { readonly case: 'capabilities'; readonly value: Capabilities }
+    | { readonly case: 'ping'; readonly value: Ping }
     | { readonly case: 'report'; readonly value: MemberReport }
     | undefined
 }
@@ -2084,7 +2084,7 @@ export interface PeerResponseInput {
     | { readonly case: 'leaseRemainder'; readonly value: LeaseRemainderInput }
     | { readonly case: 'promotion'; readonly value: MemberPromotionInput }
     | { readonly case: 'stateHash'; readonly value: StateHashInput }
-    | { readonly case: 'capabilities'; readonly value: CapabilitiesInput }
+    | { readonly case: 'ping'; readonly value: PingInput }
     | { readonly case: 'report'; readonly value: MemberReportInput }
     | undefined
 }
@@ -2124,7 +2124,7 @@ export function readPeerResponse(reader: Reader): PeerResponse {
       }
       case 0x32: {
         const outer = reader.enter()
-        response = { case: 'capabilities', value: readCapabilities(reader) }
+        response = { case: 'ping', value: readPing(reader) }
         reader.leave(outer)
         break
       }
@@ -2160,8 +2160,8 @@ export function sizeOfPeerResponse(message: PeerResponseInput): number {
     case 'stateHash':
       size += 1 + sizeOfDelimited(sizeOfStateHash(response.value))
       break
-    case 'capabilities':
-      size += 1 + sizeOfDelimited(sizeOfCapabilities(response.value))
+    case 'ping':
+      size += 1 + sizeOfDelimited(sizeOfPing(response.value))
       break
     case 'report':
       size += 1 + sizeOfDelimited(sizeOfMemberReport(response.value))
@@ -2202,9 +2202,9 @@ export function writePeerResponse(buffer: Buffer, end: number, message: PeerResp
         buffer[--pos] = 0x2a
       }
       break
-    case 'capabilities':
+    case 'ping':
       {
-        const start = writeCapabilities(buffer, pos, response.value)
+        const start = writePing(buffer, pos, response.value)
         pos = writeLength(buffer, start, pos - start)
         buffer[--pos] = 0x32
       }
@@ -2234,28 +2234,22 @@ export function encodePeerResponse(message: PeerResponseInput): Uint8Array {
   return finish(buffer, writePeerResponse(buffer, size, message))
 }
 
-export interface Capabilities {
-  readonly auth: boolean
+export interface Ping {
   readonly timeMs: number
   readonly intake: Intake | undefined
 }
 
-export interface CapabilitiesInput {
-  auth?: boolean | undefined
+export interface PingInput {
   timeMs?: number | undefined
   intake?: IntakeInput | undefined
 }
 
-export function readCapabilities(reader: Reader): Capabilities {
-  let auth = false
+export function readPing(reader: Reader): Ping {
   let timeMs = 0
   let intake: Intake | undefined
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
-      case 0x08:
-        auth = reader.bool()
-        break
       case 0x10:
         timeMs = reader.uint64()
         break
@@ -2269,15 +2263,12 @@ export function readCapabilities(reader: Reader): Capabilities {
         reader.skip(tag)
     }
   }
-  return { auth, timeMs, intake }
+  return { timeMs, intake }
 }
 
-export function sizeOfCapabilities(message: CapabilitiesInput): number {
-  const { auth, timeMs, intake } = message
+export function sizeOfPing(message: PingInput): number {
+  const { timeMs, intake } = message
   let size = 0
-  if (auth === true) {
-    size += 1 + 1
-  }
   if (timeMs !== undefined && timeMs !== 0) {
     size += 1 + sizeOfInt(timeMs)
   }
@@ -2287,8 +2278,8 @@ export function sizeOfCapabilities(message: CapabilitiesInput): number {
   return size
 }
 
-export function writeCapabilities(buffer: Buffer, end: number, message: CapabilitiesInput): number {
-  const { auth, timeMs, intake } = message
+export function writePing(buffer: Buffer, end: number, message: PingInput): number {
+  const { timeMs, intake } = message
   let pos = end
   if (intake !== undefined) {
     {
@@ -2301,21 +2292,17 @@ export function writeCapabilities(buffer: Buffer, end: number, message: Capabili
     pos = writeInt(buffer, pos, timeMs)
     buffer[--pos] = 0x10
   }
-  if (auth === true) {
-    buffer[--pos] = 1
-    buffer[--pos] = 0x08
-  }
   return pos
 }
 
-export function decodeCapabilities(bytes: Uint8Array): Capabilities {
-  return readCapabilities(new Reader(bytes, LOG_NESTING_MAX))
+export function decodePing(bytes: Uint8Array): Ping {
+  return readPing(new Reader(bytes, LOG_NESTING_MAX))
 }
 
-export function encodeCapabilities(message: CapabilitiesInput): Uint8Array {
-  const size = sizeOfCapabilities(message)
+export function encodePing(message: PingInput): Uint8Array {
+  const size = sizeOfPing(message)
   const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeCapabilities(buffer, size, message))
+  return finish(buffer, writePing(buffer, size, message))
 }
 
 export interface Intake {
@@ -3695,7 +3682,6 @@ export function encodeJobReport(message: JobReportInput): Uint8Array {
 export interface BackupReport {
   readonly location: string
   readonly placeId: string
-  readonly isSoleWriter: boolean
   readonly sharers: readonly string[]
   readonly offer: string
   readonly listed: readonly string[]
@@ -3711,7 +3697,6 @@ export interface BackupReport {
 export interface BackupReportInput {
   location?: string | undefined
   placeId?: string | undefined
-  isSoleWriter?: boolean | undefined
   sharers?: readonly string[] | undefined
   offer?: string | undefined
   listed?: readonly string[] | undefined
@@ -3727,7 +3712,6 @@ export interface BackupReportInput {
 export function readBackupReport(reader: Reader): BackupReport {
   let location = ''
   let placeId = ''
-  let isSoleWriter = false
   const sharers: string[] = []
   let offer = ''
   const listed: string[] = []
@@ -3746,9 +3730,6 @@ export function readBackupReport(reader: Reader): BackupReport {
         break
       case 0x12:
         placeId = reader.string()
-        break
-      case 0x18:
-        isSoleWriter = reader.bool()
         break
       case 0x2a:
         sharers.push(reader.string())
@@ -3787,7 +3768,6 @@ export function readBackupReport(reader: Reader): BackupReport {
   return {
     location,
     placeId,
-    isSoleWriter,
     sharers,
     offer,
     listed,
@@ -3805,7 +3785,6 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
   const {
     location,
     placeId,
-    isSoleWriter,
     sharers,
     offer,
     listed,
@@ -3823,9 +3802,6 @@ export function sizeOfBackupReport(message: BackupReportInput): number {
   }
   if (placeId !== undefined && placeId.length !== 0) {
     size += 1 + sizeOfString(placeId)
-  }
-  if (isSoleWriter === true) {
-    size += 1 + 1
   }
   if (sharers !== undefined) {
     for (const value of sharers) size += 1 + sizeOfString(value)
@@ -3864,7 +3840,6 @@ export function writeBackupReport(buffer: Buffer, end: number, message: BackupRe
   const {
     location,
     placeId,
-    isSoleWriter,
     sharers,
     offer,
     listed,
@@ -3925,10 +3900,6 @@ export function writeBackupReport(buffer: Buffer, end: number, message: BackupRe
       pos = writeString(buffer, pos, value)
       buffer[--pos] = 0x2a
     }
-  }
-  if (isSoleWriter === true) {
-    buffer[--pos] = 1
-    buffer[--pos] = 0x18
   }
   if (placeId !== undefined && placeId.length !== 0) {
     pos = writeString(buffer, pos, placeId)

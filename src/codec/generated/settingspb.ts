@@ -790,7 +790,6 @@ export function encodeMissingMember(message: MissingMemberInput): Uint8Array {
 
 export const MissingMember_Reason = {
   UNREACHABLE: 0,
-  OLDER: 1,
   BEHIND: 2,
 } as const
 /** One of the constants, or a number that this version does not know. */

@@ -1,17 +1,8 @@
 /** Turns a member's report into the facts that `quorate doctor` would gather from that member. */
 
-import {
-  TIMED_OUT,
-  type BackupFacts,
-  type MetricFacts,
-  type Seen,
-  type ServerFacts,
-} from '../../client/diagnosis/facts.ts'
+import { TIMED_OUT, type Seen, type ServerFacts } from '../../client/diagnosis/facts.ts'
 import { metricFacts } from '../../client/diagnosis/metric-facts.ts'
-import {
-  BackupReport_Restorability as Restorability,
-  type MemberReport,
-} from '../../codec/generated/quoratepb.ts'
+import type { MemberReport } from '../../codec/generated/quoratepb.ts'
 import type { Config } from '../../config/config.ts'
 import { exposedUrls } from '../../config/exposure.ts'
 import { ETCD_VERSION } from '../../config/version.ts'
@@ -24,7 +15,6 @@ export type Listening = Pick<
 >
 
 const OWN_ONLY = 'only its own console and "quorate doctor" can check this'
-const OLDER = 'its version does not report to other members'
 
 export async function serverFacts(
   view: MemberView,
@@ -42,11 +32,6 @@ export async function serverFacts(
   }
   const report = await reports.with(id, 'withMetrics')
   if (report !== undefined) return { ...common, responds: true, ...reportedFacts(report, view) }
-  if (await reports.isOlder(id)) {
-    const unknown = { hasLeader: undefined, quotaBytes: undefined, compactedRevision: undefined }
-    const metrics = seen({ ...unknown, isQuorate: true, syncs: undefined })
-    return { ...common, responds: true, status: unseen(OLDER), metrics }
-  }
   const silence = unseen(peers.activeSinceMs(id) === undefined ? 'no connection' : TIMED_OUT)
   return { ...common, responds: false, status: silence, metrics: silence }
 }
@@ -66,33 +51,8 @@ function reportedFacts(
       standbyProblem: figures?.problem,
     }),
     // Only the report has the reason why a job fails.
-    metrics: seen(
-      report.metrics === ''
-        ? olderFacts(report)
-        : { ...metricFacts(report.metrics), jobs: report.jobs },
-    ),
+    metrics: seen({ ...metricFacts(report.metrics), jobs: report.jobs }),
   }
-}
-
-/** Releases up to 0.10.0 do not send their metrics. */
-function olderFacts(report: MemberReport): MetricFacts {
-  return {
-    ...report,
-    isQuorate: true,
-    followers: report.progress,
-    syncs: { count: report.syncs, slow: report.slowSyncs },
-    backup: backupFacts(report),
-    isContested: report.backup?.isContested ?? false,
-  }
-}
-
-function backupFacts({ backup, jobs }: MemberReport): BackupFacts | undefined {
-  const isWriter = jobs.some(({ name, isDue }) => name === 'backup' && isDue)
-  if (backup === undefined || !isWriter) return undefined
-  const { lagMs, restorability } = backup
-  const isKnown = restorability !== Restorability.UNKNOWN
-  const isRestorable = isKnown ? restorability === Restorability.RESTORABLE : undefined
-  return { lagSeconds: lagMs / 1000, isRestorable }
 }
 
 export function seen<Value>(value: Value): Seen<Value> {

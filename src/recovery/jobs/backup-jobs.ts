@@ -340,7 +340,6 @@ class BackupJobs {
     return {
       location: locationKeyOf(settings),
       placeId: repositoryId,
-      isSoleWriter: repositoryId !== '',
       sharers: [...sharers],
       offer,
       listed: [...(restart?.listed ?? [])],

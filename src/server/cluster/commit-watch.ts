@@ -90,7 +90,7 @@ export class CommitWatch {
       else if (state === 'StateSnapshot') onWorking()
       else {
         const asked = calls.intake(id, STUCK_AFTER * electionTimeoutMs).then((intake) => {
-          if (intake === 'unknown' || intake?.isBusy === true) onWorking()
+          if (intake?.isBusy === true) onWorking()
         })
         inBackground('the check of a follower', asked)
       }

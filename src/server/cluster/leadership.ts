@@ -34,7 +34,7 @@ export interface LeadershipPorts {
   readonly detectors: Readonly<Record<ReasonToLeave, () => boolean>>
   /** Returns the term of the last entry applied on this member. */
   readonly appliedTerm: () => number
-  readonly intakeOf: (id: MemberId, timeoutMs: number) => Promise<Intake | 'unknown' | undefined>
+  readonly intakeOf: (id: MemberId, timeoutMs: number) => Promise<Intake | undefined>
   readonly isConnected: (id: MemberId) => boolean
   readonly clock: Clock
   readonly logger: Logger
@@ -172,8 +172,7 @@ export class Leadership {
   async #offer(id: MemberId, reason: ReasonToLeave, pauseMs: number): Promise<void> {
     const { intakeOf, electionTimeoutMs } = this.#ports
     const intake = await intakeOf(id, electionTimeoutMs)
-    // An older member cannot tell, but it never hands back either.
-    const isBetter = intake === 'unknown' || intake?.isBelowLowWater === true
+    const isBetter = intake?.isBelowLowWater === true
     if (isBetter && this.#holds(reason) && this.#transfer(id, reason, false)) {
       this.#pause(reason, SLOW_DISK_PAUSE * pauseMs)
     }

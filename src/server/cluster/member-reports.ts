@@ -91,7 +91,7 @@ export class MemberReports {
     this.#memory = new MemoryHistory(() => this.#memoryParts(), ports.clock)
   }
 
-  /** Returns undefined if the member does not respond quickly, or is version 0.2.0 or older. */
+  /** Returns undefined if the member does not respond quickly. */
   of(
     id: MemberId,
     leases: readonly Lease[] = [],
@@ -113,11 +113,6 @@ export class MemberReports {
     const { raftNode, peers } = this.#ports
     if (id === raftNode.memberId) return this.answer(request)
     return peers.activeSinceMs(id) === undefined ? undefined : peers.calls.report(id, request)
-  }
-
-  /** Whether the member runs a version that has no reports. */
-  isOlder(id: MemberId): Promise<boolean> {
-    return this.#ports.peers.calls.isWithoutReports(id)
   }
 
   async answer(request: ReportRequest): Promise<MemberReport> {

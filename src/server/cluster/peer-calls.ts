@@ -99,18 +99,18 @@ export class PeerCalls {
     return hash === asked.hash ? { verdict: 'equal' } : { verdict: 'differs', hash }
   }
 
-  /** Returns the member's wall clock, or undefined if it is unreachable or does not report it. */
+  /** Returns the member's wall clock, or undefined if it does not respond. */
   async wallTime(member: MemberId): Promise<number | undefined> {
-    const answer = await this.#ask(member, { case: 'capabilities', value: {} })
-    if (answer?.ok !== true || answer.response?.case !== 'capabilities') return undefined
-    return answer.response.value.timeMs || undefined
+    const answer = await this.#ask(member, { case: 'ping', value: {} })
+    if (answer?.ok !== true || answer.response?.case !== 'ping') return undefined
+    return answer.response.value.timeMs
   }
 
-  /** Gives 'unknown' if the member responds, but is too old to report it. */
-  async intake(member: MemberId, timeoutMs: number): Promise<Intake | 'unknown' | undefined> {
-    const answer = await this.#ask(member, { case: 'capabilities', value: {} }, timeoutMs)
-    if (answer?.ok !== true || answer.response?.case !== 'capabilities') return undefined
-    return answer.response.value.intake ?? 'unknown'
+  /** Returns undefined if the member does not respond. */
+  async intake(member: MemberId, timeoutMs: number): Promise<Intake | undefined> {
+    const answer = await this.#ask(member, { case: 'ping', value: {} }, timeoutMs)
+    if (answer?.ok !== true || answer.response?.case !== 'ping') return undefined
+    return answer.response.value.intake
   }
 
   async report(member: MemberId, value: ReportRequest): Promise<MemberReport | undefined> {
@@ -126,16 +126,6 @@ export class PeerCalls {
     const answer = await this.#ask(member, { case: 'report', value: {} })
     if (answer?.ok !== true || answer.response?.case !== 'report') return undefined
     return answer.response.value.appliedIndex
-  }
-
-  /** Whether the member responds, but is version 0.2.0. Later versions also send their clock. */
-  async isWithoutReports(member: MemberId): Promise<boolean> {
-    const answer = await this.#ask(member, { case: 'capabilities', value: {} }, REPORT_TIMEOUT_MS)
-    return (
-      answer?.ok === true &&
-      answer.response?.case === 'capabilities' &&
-      answer.response.value.timeMs === 0
-    )
   }
 
   async #ask(
@@ -202,10 +192,10 @@ export async function handlePeerCall(
       const hash = answer.verdict === 'differs' ? answer.hash : asked.hash
       return answered({ case: 'stateHash', value: { ...asked, hash } })
     }
-    case 'capabilities':
+    case 'ping':
       return answered({
-        case: 'capabilities',
-        value: { timeMs: Math.floor(answers.wallMs()), auth: true, intake: answers.intake() },
+        case: 'ping',
+        value: { timeMs: Math.floor(answers.wallMs()), intake: answers.intake() },
       })
     case 'report':
       return answered({ case: 'report', value: await answers.report(request.value) })

@@ -44,7 +44,7 @@ export class ClientListService {
     const members = await Promise.all(
       applier.membership.members.map(async ({ id, name }) => {
         const report = await reports.withClients(id)
-        return { name: name || id, responds: report !== undefined, list: report?.clients }
+        return { name: name || id, list: report?.clients }
       }),
     )
     const clients = summed(members.flatMap(({ list }) => list?.clients ?? []))
@@ -59,10 +59,7 @@ export class ClientListService {
       shortages: [...shortages, ...this.#leaseShortages(clients)],
       missing: members
         .filter(({ list }) => list === undefined)
-        .map(({ name, responds }) => ({
-          name,
-          reason: responds ? Reason.OLDER : Reason.UNREACHABLE,
-        })),
+        .map(({ name }) => ({ name, reason: Reason.UNREACHABLE })),
       otherLeases: Math.max(0, Math.min(leasesBefore, applier.leases.size) - knownLeases),
     }
   }

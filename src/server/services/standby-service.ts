@@ -1,7 +1,7 @@
 /**
  * standbypb.Standby: the calls of `quorate standby` and `quorate promote`.
  *
- * They need no capability check. Only a standby proposes their entries, a standby's log starts
+ * They need no check of releases. Only a standby proposes their entries, a standby's log starts
  * after a checkpoint, and a release that does not know the entries refuses that checkpoint's
  * format.
  */

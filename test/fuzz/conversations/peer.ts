@@ -48,7 +48,7 @@ const request = fc.constantFrom<NonNullable<PeerRequestInput['request']>>(
   { case: 'leaseRemainder', value: { lease: 1n } },
   { case: 'promotion', value: { memberId: STRANGER } },
   { case: 'stateHash', value: {} },
-  { case: 'capabilities', value: {} },
+  { case: 'ping', value: {} },
   { case: 'report', value: {} },
 )
 const call = fc

@@ -43,30 +43,6 @@ function callsBy(call: (request: Uint8Array) => Promise<CallResult>): PeerCalls 
 }
 
 describe('a peer call', () => {
-  test('tells a member without reports from a current or a silent one', async () => {
-    const response = encodePeerResponse({
-      response: { case: 'capabilities', value: { auth: true } },
-    })
-    const older = callsBy(async () => ({ ok: true, response }))
-    const silent = callsBy(async () => ({ ok: false, error: 'unreachable' }))
-    const current = callsTo({ wallMs: () => 1 })
-    expect(
-      await older.report(MEMBER, {
-        leases: [],
-        key: '' as never,
-        rangeEnd: '' as never,
-        keyRevision: 0,
-        withClients: false,
-        withMemory: false,
-        withMemoryHistory: false,
-        withMetrics: false,
-        withSlowRequests: false,
-      }),
-    ).toBeUndefined()
-    const verdicts = [older, silent, current].map((calls) => calls.isWithoutReports(MEMBER))
-    expect(await Promise.all(verdicts)).toEqual([true, false, false])
-  })
-
   test('renews a lease', async () => {
     const asked: bigint[] = []
     const calls = callsTo({

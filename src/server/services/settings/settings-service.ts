@@ -39,9 +39,7 @@ export interface SettingsParts {
   readonly maxRequestBytes: number
 }
 
-type Feature = 'hasSettings' | 'hasQuotas'
-
-const { UNREACHABLE, OLDER, BEHIND } = pb.MissingMember_Reason
+const { UNREACHABLE, BEHIND } = pb.MissingMember_Reason
 /** Each value is compared with every pattern, in one turn. */
 const VALUES_MAX = 2000
 /** A page ends with the schema that exceeds this. */
@@ -61,7 +59,7 @@ export class SettingsService {
     const { check, awaitSchemas, schemas, watchers } = pb.SettingsService
     return [
       unary(check, ({ values, pattern }, call) => this.check(values, call, keyFromBytes(pattern))),
-      unary(awaitSchemas, (_request, call) => this.awaitMembers(call, 'hasSettings')),
+      unary(awaitSchemas, (_request, call) => this.awaitMembers(call)),
       unary(schemas, async (request, call) => {
         await this.#catchUp()
         return this.schemas(request, call)
@@ -152,7 +150,7 @@ export class SettingsService {
     access.check({ case: 'range', value: { key, rangeEnd } }, caller)
     const revision =
       request.revision || (applier.store.newestChanges(keyRange(key, rangeEnd), 1)[0]?.main ?? 0)
-    const members = await this.#reports('hasSettings', { key, rangeEnd, keyRevision: revision })
+    const members = await this.#reports({ key, rangeEnd, keyRevision: revision })
     const readable = access.readableKeys(caller)
     const mayRead = (one: pb.WatchedRange): boolean =>
       readable.holds(keyRange(one.key, one.rangeEnd))
@@ -163,9 +161,7 @@ export class SettingsService {
           report?.watches.map((watch) => ({ ...redacted(watch, mayRead), member: name })) ?? [],
       ),
       count: members.reduce((sum, { report }) => sum + (report?.watchCount ?? 0), 0),
-      missing: members.flatMap(({ name, reason }) =>
-        reason === undefined ? [] : { name, reason },
-      ),
+      missing: members.flatMap(({ name, report }) => (report ? [] : { name, reason: UNREACHABLE })),
       followerCount: members.reduce((sum, { report }) => sum + (report?.followerCount ?? 0), 0),
       keepsReports: true,
       olderMembers: members
@@ -175,17 +171,15 @@ export class SettingsService {
     }
   }
 
-  /**
-   * Waits for the members to apply the current revision, and names those without it or the feature.
-   */
-  async awaitMembers(caller: Caller, feature: Feature): Promise<pb.AwaitSchemasResponse> {
+  /** Waits for the members to apply the current revision, and names those that have not. */
+  async awaitMembers(caller: Caller): Promise<pb.AwaitSchemasResponse> {
     await this.#catchUp()
     const revision = this.#parts.applier.store.currentRevision
     const deadline = AbortSignal.timeout(AWAIT_MS)
     for (let round = 1; ; round++) {
-      const missing = (await this.#reports(feature)).flatMap(({ name, report, reason }) => {
-        if (reason !== undefined) return { name, reason }
-        return (report?.revision ?? 0) < revision ? { name, reason: BEHIND } : []
+      const missing = (await this.#reports()).flatMap(({ name, report }) => {
+        if (report === undefined) return { name, reason: UNREACHABLE }
+        return report.revision < revision ? { name, reason: BEHIND } : []
       })
       // A busy member may miss one report.
       const mayFollow = missing.some(
@@ -196,29 +190,18 @@ export class SettingsService {
     }
   }
 
-  #reports(
-    feature: Feature,
-    watched?: { key: Key; rangeEnd: Key; keyRevision: number },
-  ): Promise<
-    {
-      id: MemberId
-      name: string
-      report: MemberReport | undefined
-      reason: pb.MissingMember['reason'] | undefined
-    }[]
-  > {
+  #reports(watched?: {
+    key: Key
+    rangeEnd: Key
+    keyRevision: number
+  }): Promise<{ id: MemberId; name: string; report: MemberReport | undefined }[]> {
     const { applier, reports } = this.#parts
     return Promise.all(
-      applier.membership.members.map(async ({ id, name }) => {
-        const report = await reports.of(id, [], watched)
-        const isOlder = report === undefined ? await reports.isOlder(id) : !report[feature]
-        return {
-          id,
-          name: name || id,
-          report,
-          reason: isOlder ? OLDER : report ? undefined : UNREACHABLE,
-        }
-      }),
+      applier.membership.members.map(async ({ id, name }) => ({
+        id,
+        name: name || id,
+        report: await reports.of(id, [], watched),
+      })),
     )
   }
 

@@ -45,7 +45,7 @@ export class UsageService {
         await this.counter.awaitCounts(COUNT_WAIT_MS)
         return { quotas: this.#parts.quotas.uses() }
       }),
-      unary(awaitQuotas, (_request, call) => this.#parts.settings.awaitMembers(call, 'hasQuotas')),
+      unary(awaitQuotas, (_request, call) => this.#parts.settings.awaitMembers(call)),
     ]
   }
 

@@ -6,7 +6,7 @@ import {
   type SettingsParts,
 } from '../../../../src/server/services/settings/settings-service.ts'
 
-const at = (revision: number): object => ({ hasSettings: true, revision })
+const at = (revision: number): object => ({ revision })
 
 test('waits for a member that lags or misses one report, and names those that cannot check', async () => {
   // Each member gives these reports in turn, and then repeats the last.
@@ -14,7 +14,6 @@ test('waits for a member that lags or misses one report, and names those that ca
     lagging: [at(6), at(6), at(7)],
     busy: [undefined, at(7)],
     down: [undefined],
-    old: [{ hasSettings: false, revision: 7 }],
   }
   const awaited = (...names: string[]): Promise<unknown> => {
     const parts = {
@@ -26,19 +25,12 @@ test('waits for a member that lags or misses one report, and names those that ca
       reports: {
         of: async (id: string) =>
           answers[id]!.length > 1 ? answers[id]!.shift() : answers[id]![0],
-        isOlder: async () => false,
       },
     }
-    return new SettingsService(parts as unknown as SettingsParts).awaitMembers(
-      SERVER,
-      'hasSettings',
-    )
+    return new SettingsService(parts as unknown as SettingsParts).awaitMembers(SERVER)
   }
   expect(await awaited('lagging')).toEqual({ missing: [] })
-  expect(await awaited('busy', 'down', 'old')).toEqual({
-    missing: [
-      { name: 'down', reason: Reason.UNREACHABLE },
-      { name: 'old', reason: Reason.OLDER },
-    ],
+  expect(await awaited('busy', 'down')).toEqual({
+    missing: [{ name: 'down', reason: Reason.UNREACHABLE }],
   })
 })
