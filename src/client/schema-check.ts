@@ -2,7 +2,7 @@
 
 import { endOfPrefix } from '../base/key-range.ts'
 import { keyToBytes, type Key } from '../base/key.ts'
-import { overlapsFolder, SCHEMA_PREFIX } from '../base/schema-keys.ts'
+import { SCHEMA_PREFIX } from '../base/schema-keys.ts'
 import {
   SettingsService,
   type CheckedValue,
@@ -15,7 +15,7 @@ import type { KeyPages } from './key-pages.ts'
 import { RemoteKeys } from './revert/remote-keys.ts'
 import { ValueScreen, type CheckPort } from './revert/value-screen.ts'
 
-/** Finds nothing wrong on etcd, or on a release without schemas. `only` is one schema's pattern. */
+/** Finds nothing wrong on etcd. `only` is one schema's pattern. */
 export function remoteCheck(client: EtcdClient, only?: Key): CheckPort {
   const pattern = only === undefined ? undefined : keyToBytes(only)
   return async (values) => {
@@ -59,15 +59,12 @@ export async function findInvalidSchemas(client: EtcdClient): Promise<InvalidSch
   return invalid
 }
 
-/**
- * Returns the folder schemas of a folder, and of the folders above and below it. Returns undefined
- * if the member has schemas, but cannot show them to this user.
- */
+/** Returns the folder schemas of a folder, and of the folders above and below it. etcd has none. */
 export async function folderSchemas(
   client: EtcdClient,
   folder: Key,
   withKeys = false,
-): Promise<PatternSchema[] | undefined> {
+): Promise<PatternSchema[]> {
   const found: PatternSchema[] = []
   try {
     for (;;) {
@@ -78,29 +75,8 @@ export async function folderSchemas(
     }
   } catch (error) {
     if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
-    return readableFolderSchemas(client, folder)
+    return []
   }
-}
-
-/** A member of release 0.4.0 has the schemas as keys, which not every user may read. */
-async function readableFolderSchemas(
-  client: EtcdClient,
-  folder: Key,
-): Promise<PatternSchema[] | undefined> {
-  const found: PatternSchema[] = []
-  try {
-    for await (const page of schemaPages(client)) {
-      for (const { key, value } of page) {
-        const pattern = key.slice(SCHEMA_PREFIX.length) as Key
-        if (overlapsFolder(pattern, folder))
-          found.push({ pattern: keyToBytes(pattern), text: new TextDecoder().decode(value) })
-      }
-    }
-  } catch (error) {
-    if (!hasCode(error, STATUS.PERMISSION_DENIED)) throw error
-    if ((await remoteCheck(client)([])).hasSchemas) return undefined
-  }
-  return found
 }
 
 async function* schemaPages(client: EtcdClient): KeyPages {

@@ -37,11 +37,6 @@ export async function setSchema({
   const settings = client.service(SettingsService)
   // etcd would store the key and check nothing, so ask first.
   const { problems, warnings } = await settings.check({ values: [schema] }).catch(explainAbsence)
-  if (isFolderPattern(pattern) && problems.some((one) => one.includes('cannot end in /'))) {
-    throw new Error(
-      'this member runs release 0.4.0, which has no folder schemas; add ** for each key',
-    )
-  }
   if (problems.length === 0 && warnings.length > 0 && !flags.force)
     await refuseMistakes(pattern, String(schema.value))
   await client.kv.put(schema)

@@ -49,11 +49,8 @@ export async function rulesOf(
   path?: string,
 ): Promise<FolderRule[]> {
   const schemas = await folderSchemas(client, folder)
-  if (schemas === undefined) {
-    warn('Warning: this member runs release 0.4.0, so stored folder schemas are not checked')
-  }
   const stored = await Promise.all(
-    (schemas ?? []).map(({ pattern, text }) => storedRule(keyFromBytes(pattern), text)),
+    schemas.map(({ pattern, text }) => storedRule(keyFromBytes(pattern), text)),
   )
   const rules = stored.filter((rule) => rule !== undefined)
   return path === undefined ? rules : [...rules, await fileRule(folder, path)]

@@ -40,7 +40,7 @@ async function patternsLeft(
   client: EtcdClient,
   { source, target, keys }: FolderCopy,
 ): Promise<Key[]> {
-  const schemas = (await folderSchemas(client, source, true)) ?? []
+  const schemas = await folderSchemas(client, source, true)
   return schemas
     .map(({ pattern }) => keyFromBytes(pattern))
     .filter((pattern) => {
