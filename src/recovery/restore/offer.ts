@@ -56,7 +56,8 @@ export function offerOf(survey: Survey, name: string): Offer {
 }
 
 /**
- * Release 0.4.0 reads the first four words: a rank, a time, a cluster and whether it has a note.
+ * Returns the offer as JSON, after four words: a rank, a time, a cluster and whether it has a note.
+ * Release 0.11.0 requires those words. Later releases ignore them, so the next one can drop them.
  */
 export function encodeOffer(offer: Offer): string {
   const hasOwnNote = 'hasOwnNote' in offer && offer.hasOwnNote
@@ -73,19 +74,8 @@ const OLD_RANKS = { empty: '-1', used: '0', unusable: 'Infinity' } as const
 
 /** Returns undefined for any other text, such as the offer of a standby. */
 export function decodeOffer(text: string): Offer | undefined {
-  const [, rank, timeMs, clusterId = '', hasNote, json] =
-    /^(\S+) (\d+) (\w*) (true|false)(?: (\{.*\}))?$/.exec(text) ?? []
-  if (rank === undefined) return undefined
-  if (json !== undefined) return parseOffer(json)
-  if (rank === OLD_RANKS.empty) return { kind: 'empty' }
-  if (rank === OLD_RANKS.unusable) return { kind: 'unusable' }
-  const revision = Number(rank)
-  const repository = { hasOwnNote: hasNote === 'true', highestRevision: revision }
-  if (rank === OLD_RANKS.used) return { ...repository, kind: 'used' }
-  return { ...repository, kind: 'backup', clusterId, revision, timeMs: Number(timeMs) }
-}
-
-function parseOffer(json: string): Offer | undefined {
+  const json = /^(?:\S+ \d+ \w* (?:true|false) )?(\{.*\})$/.exec(text)?.[1]
+  if (json === undefined) return undefined
   try {
     const { placeId, ...offer } = JSON.parse(json) as Offer & { readonly placeId?: string }
     return { ...offer, ...(placeId !== undefined && { repositoryId: placeId }) }

@@ -178,21 +178,13 @@ export class OriginSearch {
     const { clusterId, memberId, membership } = checkpoint
     const restoredHash = restoredHashOf(checkpoint)
     if (restoredHash === undefined) return undefined
-    const compare = async (url: string, hash: number): Promise<'equal' | 'differs' | undefined> => {
-      const question = { type: 'restored', clusterId, restoredHash: hash } as const
-      const answer = await this.#ports.newcomers?.ask(url, question, COMPARE_TIMEOUT_MS)
-      if (answer?.type !== 'restored') return undefined
-      return answer.differs ? 'differs' : 'equal'
-    }
+    const question = { type: 'restored', clusterId, restoredHash } as const
     const others = membership.members.filter(({ id }) => id !== memberId)
     const asked = others.flatMap(({ name, peerUrls }) =>
       peerUrls.map(async (url) => {
-        if ((await compare(url, restoredHash)) !== 'differs') return undefined
-        // Releases up to 0.3.0 start the state hash at 0, and later ones at a checksum of the keys.
-        if (checkpoint.stateHash === 0) return otherRestore('this member', name)
-        const oldHash = restoredHashOf({ ...checkpoint, stateHash: 0 }) ?? restoredHash
-        if ((await compare(url, oldHash)) === 'equal') return otherRestore(name, 'this member')
-        return `this member and ${name} were restored from different data: restore all from one file, with one --bump-revision`
+        const answer = await this.#ports.newcomers?.ask(url, question, COMPARE_TIMEOUT_MS)
+        if (answer?.type !== 'restored' || !answer.differs) return undefined
+        return `this member and ${name} were restored from different data: restore all from one file, with one release and one --bump-revision`
       }),
     )
     return (await Promise.all(asked)).find((sentence) => sentence !== undefined)
@@ -215,12 +207,4 @@ export class OriginSearch {
     const { resolve, logger } = this.#ports
     return findMembers(config, { resolve, signal: this.#abort.signal, logger })
   }
-}
-
-/** A member of 0.3.0 has no checksum of its keys, so the data may differ too. */
-function otherRestore(older: string, newer: string): string {
-  return (
-    `${older} was restored by release 0.3.0 or earlier, and ${newer} by a later one, or they were ` +
-    'restored from different data: restore all with one release, from one file, with one --bump-revision'
-  )
 }

@@ -129,7 +129,7 @@ test('an unusable repository stops the restore, and empty ones choose nobody', (
   expect(outcome({ a: { kind: 'empty' }, b: { kind: 'empty' } })).toBeUndefined()
 })
 
-test('an offer survives its encoding, and begins with the words of release 0.4.0', () => {
+test('an offer survives its encoding, and begins with the words that 0.11.0 requires', () => {
   const offer = fc
     .record({ revision: fc.integer({ min: 1 }), usersOrder: fc.nat(), hasOwnNote: fc.boolean() })
     .map(({ revision, ...more }) => backup(revision, { ...more, repositoryId: NEW, owner: NEW }))
@@ -145,11 +145,8 @@ test('an offer survives its encoding, and begins with the words of release 0.4.0
 })
 
 test.for([
-  ['-1 0  false', { kind: 'empty' }],
-  ['Infinity 0  false', { kind: 'unusable' }],
-  ['0 0  true', { kind: 'used', hasOwnNote: true, highestRevision: 0 }],
-  [`9 9 ${OLD} true`, backup(9, { usersOrder: undefined })],
+  ['{"kind":"empty"}', { kind: 'empty' }],
   ['standby', undefined],
-] as const)('the offer "%s" of release 0.4.0 is understood', ([text, offer]) => {
+] as const)('decodes the offer %s, which has no leading words', ([text, offer]) => {
   expect(decodeOffer(text)).toEqual(offer)
 })
