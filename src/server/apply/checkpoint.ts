@@ -79,7 +79,7 @@ const STANDBY_FORMAT = 3
 
 export const EMPTY_CONF_STATE: ConfState = { voters: [], learners: [] }
 
-/** The stored form has joint consensus fields. They are always empty, but 0.2.0 needs them. */
+/** Releases up to 0.11.0 also stored these joint consensus fields, which were always empty. */
 interface StoredConfState extends ConfState {
   readonly votersOutgoing: readonly []
   readonly learnersNext: readonly []
@@ -116,21 +116,13 @@ export function withStandby<State extends Pick<Checkpoint, 'format'>>(
 }
 
 export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
-  return pack(storedCheckpoint(checkpoint))
+  assertDecodable(checkpoint)
+  return pack(checkpoint)
 }
 
 /** Asserts the checks of `decodeCheckpoint`, so that a member can start from what it wrote. */
-export function storedCheckpoint(checkpoint: Checkpoint): Checkpoint {
+export function assertDecodable(checkpoint: Checkpoint): void {
   assert(isCheckpoint(checkpoint), 'an encoded checkpoint is decodable')
-  const { voters, learners } = checkpoint.confState
-  const confState: StoredConfState = {
-    voters,
-    votersOutgoing: [],
-    learners,
-    learnersNext: [],
-    autoLeave: false,
-  }
-  return { ...checkpoint, confState }
 }
 
 /** Defaults for the fields that version 0.1.0 did not write. */

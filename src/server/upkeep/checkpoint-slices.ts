@@ -11,7 +11,7 @@
 
 import { pack, Packr } from 'msgpackr'
 import { PackBuffer } from '../../base/pack-buffer.ts'
-import { storedCheckpoint, type Checkpoint } from '../apply/checkpoint.ts'
+import { assertDecodable, type Checkpoint } from '../apply/checkpoint.ts'
 import { nextTurn } from '../turn.ts'
 
 const SLICE_LEASES = 1000
@@ -21,7 +21,8 @@ export function needsSlices({ leases }: Checkpoint): boolean {
 }
 
 export async function encodeInSlices(checkpoint: Checkpoint): Promise<Uint8Array> {
-  const { leases, ...others } = storedCheckpoint(checkpoint)
+  assertDecodable(checkpoint)
+  const { leases, ...others } = checkpoint
   const fields = Object.entries(others)
   const output = new PackBuffer()
   output.longMapHead(fields.length + 1)

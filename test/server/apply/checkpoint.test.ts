@@ -73,8 +73,8 @@ test('validates the items of the lists in a checkpoint', () => {
 const { voters, learners } = full.confState
 const storedConfState = { voters, votersOutgoing: [], learners, learnersNext: [], autoLeave: false }
 
-test('a checkpoint stores its configuration with the five fields that 0.2.0 requires', () => {
-  expect(encodeCheckpoint(full)).toEqual(pack({ ...full, confState: storedConfState }))
+test('a checkpoint with the empty joint consensus fields of 0.11.0 is read without them', () => {
+  expect(decodeCheckpoint(pack({ ...full, confState: storedConfState }))).toEqual(full)
 })
 
 test.each([{ votersOutgoing: voters }, { learnersNext: voters }, { autoLeave: true }])(
