@@ -223,11 +223,7 @@ function toSettings(given: Given, warnings: string[]): Settings {
   const entries = flagNames().map((name): [string, unknown] => {
     const flag: Flag<unknown> = FLAGS[name]
     const parsed = flag.parse(given.texts.get(name)?.value ?? flag.default)
-    if (parsed.ok || !flag.isLenient) return [name, valueOf(parsed, given, name)]
-    warnings.push(
-      `invalid value for ${labelOf(given, name)}: ${parsed.reason}; using ${flag.default}`,
-    )
-    return [name, valueOf(flag.parse(flag.default), given, name)]
+    return [name, valueOf(parsed, given, name)]
   })
   return Object.fromEntries(entries) as Settings
 }

@@ -46,13 +46,6 @@ test.each([
   ['distributed-tracing-sampling-rate', '-1'],
   ['distributed-tracing-sampling-rate', '0.5'],
   ['distributed-tracing-sampling-rate', '1000001'],
-])('starts with a warning if %s is %j', (flag, value) => {
-  const variable = `ETCD_${flag.toUpperCase().replaceAll('-', '_')}`
-  for (const { warnings } of [
-    start([`--${flag}=${value}`]),
-    start([], { [variable]: value }),
-    start(['--config-file=f'], {}, `${flag}: ${value}`),
-  ]) {
-    expect(warnings).toEqual([expect.stringMatching(/^invalid value for .*; using /)])
-  }
+])('refuses to start if %s is %j', (flag, value) => {
+  expect(() => start([`--${flag}=${value}`])).toThrow(/invalid value/)
 })

@@ -14,8 +14,6 @@ export interface Flag<T> {
   readonly parse: (text: string) => Parsed<T>
   /** The values that completion offers. */
   readonly choices?: readonly string[]
-  /** Earlier releases started with any value, so an invalid one means a warning and the default. */
-  readonly isLenient?: boolean
 }
 
 const DEFAULT_CLIENT_URL = 'http://localhost:2379'

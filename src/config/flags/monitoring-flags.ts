@@ -64,7 +64,6 @@ export const MONITORING_FLAGS = {
     ...BOOLEAN,
     default: 'false',
     description: 'send traces of sampled calls to an OpenTelemetry collector',
-    isLenient: true,
   },
   'distributed-tracing-address': {
     placeholder: 'address',
@@ -89,13 +88,11 @@ export const MONITORING_FLAGS = {
     default: '0',
     description: 'how many in a million calls to trace, among those without a trace context',
     parse: wholeNumber(0, 1_000_000),
-    isLenient: true,
   },
   'enable-pprof': {
     ...BOOLEAN,
     default: 'false',
     description: 'serve CPU and heap profiles under /debug/pprof/ on the client URLs',
-    isLenient: true,
   },
 } as const satisfies Readonly<Record<string, Flag<unknown>>>
 
