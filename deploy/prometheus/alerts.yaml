@@ -288,10 +288,9 @@ groups:
           runbook: docs/outages.md#the-backup-is-contested
 
       - alert: QuorateBackupStale
-        # Release 0.3.0 does not report its interval, so it is allowed a day.
         expr: >-
           time() - quorate_backup_last_success_timestamp_seconds
-          > (2 * quorate_backup_interval_seconds or 0 * quorate_backup_last_success_timestamp_seconds + 86400)
+          > 2 * quorate_backup_interval_seconds
         for: 30m
         labels: { severity: critical }
         annotations:
