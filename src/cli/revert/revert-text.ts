@@ -3,7 +3,7 @@
  * little.
  */
 
-import { singleQuoted } from '../../base/shell-word.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { grouped, keysText } from '../../base/amounts.ts'
 import type { Key } from '../../base/key.ts'
 import type { Difference } from '../../client/revert/differences.ts'
@@ -67,8 +67,7 @@ export function keyText(key: Key): string {
 
 /** Quotes a key so that a shell passes on exactly its bytes, even those that cannot be printed. */
 export function shellBytes(text: string): string {
-  if (/^[\w/.,:@%+-]+$/.test(text)) return text
-  if (/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u.test(text)) return singleQuoted(text)
+  if (/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u.test(text)) return shellWord(text)
   const escape = (character: string): string =>
     bytesOfText(character).toString('hex').replaceAll(/../g, '\\x$&')
   return `$'${text.replaceAll(/[^\w/.-]/gu, escape)}'`
