@@ -74,4 +74,11 @@ export const EXCEPTIONS: readonly Exception[] = [
       /"(revision|range_?end)":/i.test(question) &&
       path === '.messages.0.revision',
   },
+  {
+    name: 'an invalid value for tracing or profiling stops the start',
+    reason: 'A typo left the feature off with a warning, while every other flag refuses one.',
+    covers: ({ kind, question }) =>
+      /enable-(pprof|distributed-tracing)$|tracing-sampling-rate$/.test(kind) &&
+      !/="(true|false|False|0|128|1000|\+200)"$/.test(question),
+  },
 ]
