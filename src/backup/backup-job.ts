@@ -133,7 +133,7 @@ export class BackupJob {
       await store.store(name, path)
       this.#snapshot = { timeMs, revision, bytes }
       if (rollback !== undefined) {
-        warn?.(`warning: ${rollback.detail}; the backup starts a new history`)
+        warn?.(`warning: ${rollback.detail}; the backup starts a new timeline`)
       }
       report(savedText(store, name, revision, bytes), 'info')
     })

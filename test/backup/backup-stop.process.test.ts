@@ -102,7 +102,7 @@ describe('a running backup', () => {
     const cut = filesIn(folder, '.revisions').find((name) => /-r1-.*-r2-/.test(name)) ?? ''
     truncateSync(join(folder, cut), 40)
     await source.client.ok('Auth.RoleAdd', { name: 'any' })
-    expect(await recording.says(/matches the revisions|has a hole/)).toContain(`${cut} is damaged`)
+    expect(await recording.says(/matches the revisions|has a gap/)).toContain(`${cut} is damaged`)
     await recording.stop()
     expect(await (await restore(folder)).contents()).toEqual(['first='])
   })

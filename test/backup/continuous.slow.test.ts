@@ -179,9 +179,9 @@ describe('a continuous backup starts a new chain and shows the gap', () => {
     for (const key of ['b', 'c', 'd']) await source.put(key)
     await source.client.ok('KV.Compact', { revision: 5 })
     const next = await Recording.start(source, folder)
-    await next.says(/^the backup has a hole after revision 2, .*has compacted/)
+    await next.says(/^the backup has a gap after revision 2, .*has compacted/)
     await until('the metric', async () => (await next.metric('holes')) === 1)
-    expect((await quorate('backup', folder, '--list')).stdout).toMatch(/ 3 to 4 │ +nothing: a hole/)
+    expect((await quorate('backup', folder, '--list')).stdout).toMatch(/ 3 to 4 │ +nothing: a gap/)
     expect((await tryRestore(folder, '--rev', '4')).stderr).toContain(
       'not have revision 4; the last revision before that is 2',
     )
@@ -203,7 +203,7 @@ describe('a continuous backup starts a new chain and shows the gap', () => {
     const recording = await Recording.start(source, folder, { store, pollMs: 2 })
     const saved = () => recording.messages.filter((text) => text.startsWith('saved')).length
     await recording.says(/^cannot follow the source: .*has compacted/)
-    await recording.says(/has a hole/)
+    await recording.says(/has a gap/)
     calls.mockClear()
     await until(
       'ten polls',
@@ -221,7 +221,7 @@ describe('a continuous backup starts a new chain and shows the gap', () => {
     await source.server.clear()
     await until('a put', () => source.put('new'))
     await source.put('newer')
-    await (await Recording.start(source, folder)).says(/hole .*written another revision 2/)
+    await (await Recording.start(source, folder)).says(/gap .*written another revision 2/)
     expect(await (await restore(folder, '--history', '2')).contents()).toEqual(['new=', 'newer='])
     expect(await (await restore(folder, '--history', '1', '--rev', '2')).contents()).toEqual([
       'old=',
@@ -257,7 +257,7 @@ describe('a continuous backup starts a new chain and shows the gap', () => {
       if (name.includes('Z-r1-')) rmSync(join(folder, name))
     }
     await causeSnapshot(source)
-    await recording.says(/hole after revision 1, .*\.revisions is missing/)
+    await recording.says(/gap after revision 1, .*\.revisions is missing/)
     expect(await (await restore(folder)).contents()).toEqual(['a=', 'b='])
   })
 
@@ -279,7 +279,7 @@ describe('a continuous backup starts a new chain and shows the gap', () => {
     await source.client.ok('KV.Compact', { revision: 5, physical: true })
     await causeSnapshot(source)
     const next = await Recording.start(source, folder)
-    await next.says(/hole after revision 1, .*do not lead to the source's state at revision 5/)
+    await next.says(/gap after revision 1, .*do not lead to the source's state at revision 5/)
     await next.stop()
     expect((await tryRestore(folder, '--rev', '4')).stderr).toMatch(
       /failed a check, as \S+\.rejected says/,

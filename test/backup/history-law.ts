@@ -79,7 +79,7 @@ export async function checkHistoryLaw(
     }
     await recording.stored(current)
     await recording.stop()
-    expect(recording.messages.filter((text) => /hole|cannot/.test(text))).toEqual([])
+    expect(recording.messages.filter((text) => /gap|cannot/.test(text))).toEqual([])
 
     const [revision, expected] = [...hashes][choice % hashes.size]!
     const copy = await restore(folder, '--rev', `${revision}`, '--bump-revision', '0')

@@ -112,10 +112,10 @@ describe('after the server has come back empty', () => {
     ).says(/^saved/)
     await pruned(store)
     expect.soft(await restored(folder)).toMatch(CHOICES)
-    expect(await restored(folder, '--at', friday)).toMatch(/a hole .* --history 1 --rev 3/)
+    expect(await restored(folder, '--at', friday)).toMatch(/a gap .* --history 1 --rev 3/)
     expect(await restored(folder, '--history', '1')).toBe('revision 3 with 2 keys')
     expect((await quorate('backup', folder, '--list')).stderr).toContain(
-      'history 2: the source went back or lost its data',
+      'timeline 2: the source went back or lost its data',
     )
   })
 
@@ -305,7 +305,7 @@ test('a restore shows the age of its state, and --verify finds a cut file', asyn
   const { folder, recording } = await newBackup(clockAt(-3 * DAY_MS))
   await recording.stop()
   expect((await tryRestore(folder)).stderr).toMatch(
-    /^this is the state of .* \(3d ago\), in history 1\n$/,
+    /^this is the state of .* \(3d ago\), in timeline 1\n$/,
   )
   const before = readdirSync(folder)
   const dry = await tryRestore(folder, '--dry-run')
@@ -313,7 +313,7 @@ test('a restore shows the age of its state, and --verify finds a cut file', asyn
   expect([readdirSync(join(dry.dataDir, '..')), readdirSync(folder)]).toEqual([[], before])
   expect(await quorate('backup', folder, '--verify')).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/^history 1: restores revision 3 with 2 keys, as of .*3d ago/),
+    stdout: expect.stringMatching(/^timeline 1: restores revision 3 with 2 keys, as of .*3d ago/),
   })
   for (const ending of ['.revisions', '.db']) {
     const cut = join(folder, filesIn(folder, ending).at(-1) ?? '')

@@ -29,7 +29,7 @@ export function refusalText(
     case 'unknown-cluster':
       return `it has no backups of cluster ${refusal.clusterId}; ${SEE_LIST}`
     case 'unknown-timeline':
-      return `it has no history ${refusal.timeline}; ${SEE_LIST}`
+      return `it has no timeline ${refusal.timeline}; ${SEE_LIST}`
     case 'several-clusters':
       return `it has backups of several clusters (${refusal.clusterIds.join(', ')}); choose one with --cluster-id`
     case 'disagreement':
@@ -46,7 +46,7 @@ export function refusalText(
       )
     case 'gap': {
       const between = `from ${timeText(refusal.fromMs)} to ${timeText(refusal.toMs)}`
-      return `it has a hole ${between}; ${adviceText(catalog, refusal.before)}`
+      return `it has a gap ${between}; ${adviceText(catalog, refusal.before)}`
     }
     case 'broken':
       return `${obstacleText(refusal.obstacle)}; ${adviceText(catalog, refusal.obstacle.before)}`
@@ -101,7 +101,7 @@ function disagreementText(
   let subject = 'the newest state'
   if (target.revision !== undefined) subject = `revision ${target.revision}`
   else if (target.timeMs !== undefined) subject = 'that time'
-  return `its histories disagree on ${subject}; choose ${choices.join(' or ')}`
+  return `its timelines disagree on ${subject}; choose ${choices.join(' or ')}`
 }
 
 function obstacleText({ kind, name }: Obstacle): string {

@@ -18,7 +18,7 @@ export const REASONS = {
   'rolled-back': 'the source went back or lost its data',
   compacted: 'the source compacted revisions that the backup lacked',
   behind: 'the backup fell too far behind',
-  damaged: 'files of the earlier history failed a check',
+  damaged: 'files of the earlier timeline failed a check',
   clock: 'the clock was set back',
   continuous: 'a continuous backup followed plain ones',
   unrecorded: 'an earlier release did not record the reason',

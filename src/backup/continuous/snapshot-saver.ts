@@ -170,7 +170,7 @@ export class SnapshotSaver {
       // Until the file is written, a restore may still choose the old chain.
       const why = recorder.break?.detail ?? detail
       report(
-        `the backup has a hole after revision ${revision}, and starts a new chain: ${why}`,
+        `the backup has a gap after revision ${revision}, and starts a new chain: ${why}`,
         'warning',
       )
     }

@@ -79,5 +79,5 @@ async function sampleOf(
 }
 
 export function keyPeriodText({ timeline, key, fromMs, toMs }: KeyPeriod): string {
-  return `the states from ${timeText(fromMs)} to ${timeText(toMs)} of history ${timeline} need the key ${key}`
+  return `the states from ${timeText(fromMs)} to ${timeText(toMs)} of timeline ${timeline} need the key ${key}`
 }

@@ -221,7 +221,7 @@ function refuseGap({ catalog, plan, timeline }: ChosenPoint): void {
   const isListed = targetMs <= Math.ceil(range.from.timeMs / 1000) * 1000
   if (isListed || targetMs > endMsOf(catalog)) return
   throw new Error(
-    `it has a hole at ${timeText(targetMs)}; the last state before that is from ` +
+    `it has a gap at ${timeText(targetMs)}; the last state before that is from ` +
       `${timeText(stateMs)}: use --history ${timeline.number} --rev ${range.to.revision}`,
   )
 }

@@ -31,7 +31,7 @@ export interface DroppedTimeline {
 export function planDrop(catalog: Catalog, number: number): DropPlan {
   const records = catalog.records.filter((record) => record.number === number)
   if (records.length === 0) {
-    throw new Error(`it has no history ${number}; see "quorate backup FOLDER --list"`)
+    throw new Error(`it has no timeline ${number}; see "quorate backup FOLDER --list"`)
   }
   const saved = catalog.lineages
     .flatMap(({ timelines }) => timelines)
@@ -50,7 +50,7 @@ export function planDrop(catalog: Catalog, number: number): DropPlan {
     .flatMap(({ timelines }) => timelines)
     .filter((timeline) => !dropped.includes(timeline))
   if (!kept.some(({ ranges }) => ranges.some(({ kind }) => kind !== 'orphaned'))) {
-    throw new Error(`history ${number} is the only one that can be restored`)
+    throw new Error(`timeline ${number} is the only one that can be restored`)
   }
   return {
     closings: isWhole ? closingsBy(lineage, others) : [],

@@ -45,7 +45,7 @@ export function ownedBy(
     if (owner === clusterId) return
     throw new Error(
       `${store.location} belongs to cluster ${owner}, and the source is ${clusterId}: name another ` +
-        'place; if the owner is gone for good, run this command once with --claim',
+        'repository; if the owner is gone for good, run this command once with --claim',
     )
   }
   return { source: { ...source, position }, store: guardedStore(store, admit) }

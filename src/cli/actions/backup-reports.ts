@@ -80,9 +80,9 @@ function printTimelines(catalog: Catalog, timelines: readonly Timeline[]): void 
     const parent = parentOf(catalog, timeline)
     const where = reason === 'rolled-back' ? 'at or before' : 'at'
     const after = parent
-      ? `; it left history ${parent.number} ${where} revision ${parent.revision}`
+      ? `; it left timeline ${parent.number} ${where} revision ${parent.revision}`
       : ''
-    warn(`history ${number}: ${REASONS[reason]}${after}`)
+    warn(`timeline ${number}: ${REASONS[reason]}${after}`)
     warn(
       `  ${sizeText(bytes)}, up to revision ${end.revision} of ${instantText(end.timeMs, Date.now())}`,
     )
@@ -102,7 +102,7 @@ export async function verify(location: string, options: StoreOptions): Promise<v
     const state = `revision ${revision} with ${keysText(keys)}`
     const time = instantText(timeline.end.timeMs, Date.now())
     const results = problems.length > 0 ? problems : [`restores ${state}, as of ${time}`]
-    printText(results.map((text) => `history ${timeline.number}: ${text}`))
+    printText(results.map((text) => `timeline ${timeline.number}: ${text}`))
     failures += problems.length
   }
   for (const line of await census.lines(store, catalog.names, heldKeys)) printText([line])
@@ -123,7 +123,7 @@ function disagreementsIn(catalog: Catalog): string[] {
     if (outcome.kind !== 'disagreement') return []
     const numbers = outcome.candidates.map(({ timeline }) => `${timeline}`)
     return (
-      `histories ${new Intl.ListFormat('en-GB').format(numbers)} disagree on the newest state, so a ` +
+      `timelines ${new Intl.ListFormat('en-GB').format(numbers)} disagree on the newest state, so a ` +
       'restore needs --history; remove the unwanted one with "quorate backup FOLDER --drop-history N"'
     )
   })
@@ -177,7 +177,7 @@ async function revisionIn(
 function rowsOf(ranges: readonly RestorableRange[]): Row[] {
   const gaps = gapsOf(ranges).map(({ from, to }) => {
     const revisions = revisionsText(from.revision + 1, to.revision - 1)
-    return { fromMs: from.timeMs, toMs: to.timeMs, revisions, restorable: 'nothing: a hole' }
+    return { fromMs: from.timeMs, toMs: to.timeMs, revisions, restorable: 'nothing: a gap' }
   })
   return [...ranges.flatMap(rangeRows), ...gaps].toSorted((a, b) => a.fromMs - b.fromMs)
 }

@@ -170,7 +170,7 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
   print(lines)
   const { exact } = restored
   warn(
-    `this is the state of ${instantText(restored.timeMs, Date.now())}, in history ${exact.timeline}`,
+    `this is the state of ${instantText(restored.timeMs, Date.now())}, in timeline ${exact.timeline}`,
   )
   if (timeMs !== undefined) warnIfBeforeFirstWrite(exact.revision)
   const point = Object.entries({

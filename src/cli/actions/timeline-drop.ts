@@ -24,7 +24,7 @@ export async function dropTimeline(
     try {
       return await step()
     } catch (error) {
-      const text = `cannot drop a history from ${store.location}: ${reasonOf(error)}`
+      const text = `cannot drop a timeline from ${store.location}: ${reasonOf(error)}`
       throw new Error(text, { cause: error })
     }
   }
@@ -33,10 +33,10 @@ export async function dropTimeline(
   const plan = await explained(() => planDrop(catalog, number))
   const saved = plan.timelines.flatMap((timeline) => timeline.saved ?? [])
   if (saved.length > 0) {
-    const others = saved.length > 1 ? ', and the histories that it continues' : ''
-    warn(`this removes history ${number}${others}; stop any backup that still writes to it first`)
+    const others = saved.length > 1 ? ', and the timelines that it continues' : ''
+    warn(`this removes timeline ${number}${others}; stop any backup that still writes to it first`)
     for (const timeline of saved) warn(descriptionOf(timeline))
-    const count = saved.length === 1 ? '1 history' : `${saved.length} histories`
+    const count = saved.length === 1 ? '1 timeline' : `${saved.length} timelines`
     if (invocation.flags.yes !== true)
       await confirm(invocation, `Remove ${count} for good?`, `Backup: ${store.location}`)
   }
@@ -46,10 +46,10 @@ export async function dropTimeline(
 function descriptionOf({ number, clusterId, reason, ranges, end }: Timeline): string {
   const since = instantText((ranges[0]?.from ?? end).timeMs, Date.now())
   const state = `from ${since} up to revision ${end.revision} of ${instantText(end.timeMs, Date.now())}`
-  return `history ${number}, cluster ${clusterId || 'unknown'}, ${state}: ${REASONS[reason]}`
+  return `timeline ${number}, cluster ${clusterId || 'unknown'}, ${state}: ${REASONS[reason]}`
 }
 
 function resultOf({ number, saved, files }: DroppedTimeline): string {
-  if (saved === undefined) return `history ${number} has no files left`
-  return `removed history ${number}: ${counted(files.length, 'file')}, ${sizeText(saved.bytes)}`
+  if (saved === undefined) return `timeline ${number} has no files left`
+  return `removed timeline ${number}: ${counted(files.length, 'file')}, ${sizeText(saved.bytes)}`
 }

@@ -57,7 +57,7 @@ export function restoreProblem(outlook: Outlook): RestoreProblem | undefined {
   if (newest.damage !== undefined) return { cause: 'damaged-file', reason: newest.damage }
   const { clusterId, revision, timeline } = newest.plan
   if (clusterId !== facts.clusterId || revision > facts.revision) {
-    const state = `revision ${revision} of history ${timeline}, which this cluster did not write`
+    const state = `revision ${revision} of timeline ${timeline}, which this cluster did not write`
     return { cause: 'other-writer', reason: `it would get ${state}` }
   }
   if (newest.chosen === undefined && revision < savedRevision) {

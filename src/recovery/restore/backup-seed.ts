@@ -124,7 +124,7 @@ export class BackupSeed implements Seed {
     // The owner may have added its last files during the watch.
     const [survey, state] = await this.#choose(store, offers)
 
-    logger.warn('no member has data; restoring the backup', { place: repository.location })
+    logger.warn('no member has data; restoring the backup', { repository: repository.location })
     // A second restore of the same state must not be taken for the first one's cluster.
     const nonce = newNonce()
     const highest = [...offers.values()].map((one) =>
@@ -185,7 +185,7 @@ export class BackupSeed implements Seed {
       if (result !== 'watching')
         throw new Error(liveWriterText(repository, state, this.#remedies()))
       if (listings > 0) continue
-      const fields = { place: repository.location, seconds: watch.seconds }
+      const fields = { repository: repository.location, seconds: watch.seconds }
       logger.warn('no member has data; waiting to see that no cluster writes the backup', fields)
     }
   }
@@ -216,7 +216,7 @@ export class BackupSeed implements Seed {
       if (!(await takeRepository(store, survey, { ...next, formerOwners }))) throw live
     } catch (error) {
       if (!isUnwritable(error)) throw error
-      const fields = { place: repository.location, reason: reasonOf(error) }
+      const fields = { repository: repository.location, reason: reasonOf(error) }
       logger.warn(
         'cannot record the restore; the new cluster has no backup until the repository is writable',
         fields,

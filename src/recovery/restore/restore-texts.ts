@@ -140,7 +140,7 @@ export function unusableText(
   if (state.kind === 'overtaken') {
     const { timeline, clusterId } = state.plan
     return (
-      `the newest history in ${location} is ${timeline}, of cluster ${clusterId}, which does not ` +
+      `the newest timeline in ${location} is ${timeline}, of cluster ${clusterId}, which does not ` +
       `own the repository; ${remedies.forTimeline(timeline)}; ${list} shows the others`
     )
   }
@@ -197,7 +197,7 @@ function disagreementText(
   const choices = candidates.map(({ timeline, revision, timeMs, reason }) => {
     const since = reason === undefined ? '' : `, and began because ${REASONS[reason]}`
     const state = `ends at revision ${revision} on ${timeText(timeMs)}${since}`
-    return `History ${timeline} ${state}; ${remedies.forTimeline(timeline)}`
+    return `Timeline ${timeline} ${state}; ${remedies.forTimeline(timeline)}`
   })
-  return `the histories in ${location} disagree on the newest state. ${choices.join('. ')}`
+  return `the timelines in ${location} disagree on the newest state. ${choices.join('. ')}`
 }

@@ -51,7 +51,7 @@ export async function stateToRestore(
   // This member may have been chosen only to report a repository that it could not read.
   const other = chosenInsteadOf(config.name, own)
   if (other !== undefined)
-    return `${location} has changed since the members compared their places, and ${other} now goes first; start this member again`
+    return `${location} has changed since the members compared their repositories, and ${other} now goes first; start this member again`
   const doubt = doubtAbout(config.name, survey, state, own)
   if (doubt !== undefined) return doubtText(repository, doubt, targetOf(state), remedies)
   const move = await readMove(store, survey.catalog)

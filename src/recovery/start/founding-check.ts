@@ -86,7 +86,7 @@ export async function refusalToFollow(parts: StartParts): Promise<string | undef
 export function warnOfFounding({ repository, logger }: StartParts): void {
   const text =
     'founding an empty cluster, because the backup repository is empty; if it had a backup, stop now, mount it, and move the member folder out of the data directory'
-  logger.warn(text, { place: repository.location })
+  logger.warn(text, { repository: repository.location })
 }
 
 type Inspected =

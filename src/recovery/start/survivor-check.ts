@@ -73,7 +73,7 @@ export async function refusalToForce(
     `--force-new-cluster would lose writes: this member ends at revision ${revision}, but its backup ` +
     `in ${repository.location} has revision ${newest.end.revision}. To keep them, use a more current ` +
     `survivor, or move ${data} to another folder, and run ${restore}. To give ` +
-    `them up, ${insist}; the backup then has two histories, which ` +
+    `them up, ${insist}; the backup then has two timelines, which ` +
     `${commandText('backup', repository, '--drop-history', 'N')} settles`
   )
 }

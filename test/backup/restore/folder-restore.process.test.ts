@@ -232,10 +232,10 @@ describe('restore FOLDER', () => {
       /^it was behind its source at 09:10:00Z, .* is uncertain; use --rev 4, or a later/,
     )
     expect(await revisionAt(folder, '09:13:01')).toMatch(
-      /^it has a hole at 09:13:01Z; .* 09:13:00Z: use --history 1 --rev 5\n$/,
+      /^it has a gap at 09:13:01Z; .* 09:13:00Z: use --history 1 --rev 5\n$/,
     )
     expect(await revisionAt(folder, '09:20:00')).toMatch(
-      /^it has a hole from 09:13:00Z to 09:30:00Z; .* --rev 5\n$/,
+      /^it has a gap from 09:13:00Z to 09:30:00Z; .* --rev 5\n$/,
     )
     const { stdout } = await quorate('backup', folder, '--list')
     expect(
@@ -247,7 +247,7 @@ describe('restore FOLDER', () => {
       '09:00:00Z  09:03:00Z 1 to 4 every second',
       '09:03:00Z  09:13:00Z only by revision',
       '09:13:00Z  09:13:00Z 4 to 5 every second',
-      '09:13:01Z  09:30:00Z 6 to 8 nothing: a hole',
+      '09:13:01Z  09:30:00Z 6 to 8 nothing: a gap',
       '09:30:00Z  09:30:00Z 9 one snapshot',
     ])
   })

@@ -67,12 +67,12 @@ describe('backup --drop-history', () => {
     await production.put(MINUTE, 'd')
     expect(await quorate('backup', folder, '--verify')).toMatchObject({
       code: 1,
-      stdout: expect.stringMatching(/^history 1: restores .*\nhistory 2: restores .*\n$/),
-      stderr: expect.stringMatching(/histories 1 and 2 disagree.* --drop-history N/s),
+      stdout: expect.stringMatching(/^timeline 1: restores .*\ntimeline 2: restores .*\n$/),
+      stderr: expect.stringMatching(/timelines 1 and 2 disagree.* --drop-history N/s),
     })
     expect(await drop(2)).toMatchObject({
       code: 0,
-      stdout: expect.stringMatching(/^removed history 2: \d files, \d+ kB\n$/),
+      stdout: expect.stringMatching(/^removed timeline 2: \d files, \d+ kB\n$/),
     })
     expect(await newest()).toBe('revision 5')
     expect((await quorate('backup', folder, '--verify')).code).toBe(0)
@@ -111,10 +111,10 @@ describe('backup --drop-history', () => {
     const { store, drop, newest } = await newFolder()
     await addTimeline(store, CHAIN.clusterId, 'rolled-back', '')
     for (const keys of ['x', 'xy']) await addTimeline(store, CHAIN.clusterId, 'damaged', keys)
-    expect((await drop(2)).stdout).toMatch(/^removed history 2: .*\n$/)
+    expect((await drop(2)).stdout).toMatch(/^removed timeline 2: .*\n$/)
     const { stdout, stderr } = await drop(4)
-    expect(stderr).toMatch(/^history 3, .*\nhistory 4, /m)
-    expect(stdout).toMatch(/^removed history 3: .*\nremoved history 4: .*\n$/)
+    expect(stderr).toMatch(/^timeline 3, .*\ntimeline 4, /m)
+    expect(stdout).toMatch(/^removed timeline 3: .*\nremoved timeline 4: .*\n$/)
     expect(await newest()).toBe('revision 4')
   })
 
@@ -123,7 +123,7 @@ describe('backup --drop-history', () => {
     await addTimeline(store, REHEARSAL, 'restored', 'x')
     await mustSucceed(drop(2))
     await addTimeline(store, CHAIN.clusterId, 'damaged', 'abcd')
-    expect(await drop(2)).toMatchObject({ code: 0, stdout: 'history 2 has no files left\n' })
+    expect(await drop(2)).toMatchObject({ code: 0, stdout: 'timeline 2 has no files left\n' })
     expect(await newest()).toBe('revision 5')
   })
 
@@ -131,7 +131,7 @@ describe('backup --drop-history', () => {
     const { folder, store, drop } = await newFolder()
     expect(await drop(7)).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('no history 7'),
+      stderr: expect.stringContaining('no timeline 7'),
     })
     expect(await drop(1)).toMatchObject({ code: 1, stderr: expect.stringContaining('only') })
     await addTimeline(store, REHEARSAL, 'restored', 'x')
