@@ -309,7 +309,7 @@ export interface Second {
 
 export interface MemoryResponse {
   readonly time: number
-  /** By id. A member is absent if it does not respond, or runs release 0.9.0 or an older one. */
+  /** By id. A member is absent if it does not respond. */
   readonly members: Readonly<Record<string, RecordedMemory | undefined>>
 }
 

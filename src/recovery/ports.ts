@@ -74,6 +74,6 @@ export interface RestartSettings {
 export interface OtherMember {
   readonly name: string
   readonly isLeader: boolean
-  /** Undefined if it lacks --backup-to, or runs release 0.4.0 or older. */
+  /** Undefined if it lacks --backup-to. */
   readonly backup: BackupReport | undefined
 }

@@ -182,7 +182,7 @@ test.skipIf(!hasScript)('a typed password is not echoed, and its token logs in',
   expect(await run(`user list --auth-jwt-token=${token}`, there)).toBe('root\n')
 })
 
-test('a flag conflicts with its variable, except in the commands that 0.2.0 had', async () => {
+test('a flag conflicts with its variable, except in put, get, del and our own commands', async () => {
   const env = { ETCDCTL_ENDPOINTS: '127.0.0.1:1' }
   expect(await runInProcess(['lease', 'list', '--endpoints', endpoint], '', env)).toMatchObject({
     code: 2,

@@ -19,5 +19,5 @@ export function warnOfMissing(missing: readonly MissingMember[], consequence: st
 /** Handles the failure of a call that etcd does not have. */
 export function explainAbsence(error: unknown): never {
   if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
-  throw new Error('this needs Quorate, and the server is etcd')
+  throw new Error('this needs Quorate, and the server is etcd or a release that is too old')
 }

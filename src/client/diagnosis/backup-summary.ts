@@ -15,7 +15,7 @@ interface Encryption {
 export type BackupSummary =
   /** No member has --backup-to. */
   | { readonly state: 'none' }
-  /** The leader has not answered yet, or runs release 0.4.0, which does not ask. */
+  /** The leader has not answered yet. */
   | (Encryption & {
       readonly state: 'unchecked'
       readonly ageSeconds?: number

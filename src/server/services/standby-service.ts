@@ -1,9 +1,9 @@
 /**
  * standbypb.Standby: the calls of `quorate standby` and `quorate promote`.
  *
- * They need no check of releases. Only a standby proposes their entries, a standby's log starts
- * after a checkpoint, and a release that does not know the entries refuses that checkpoint's
- * format.
+ * They need not ask whether every member knows their entries. Only a standby proposes those, a
+ * standby's log starts after a checkpoint, and a release that does not know the entries refuses
+ * that checkpoint's format.
  */
 
 import type { Key } from '../../base/key.ts'
