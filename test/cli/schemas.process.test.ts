@@ -143,7 +143,7 @@ test("a user who may only read the folder gets its schema's errors", async () =>
   expect(err).toContain("required property 'workers'")
 })
 
-test('diff warns if an older member cannot show the schemas to the user', async () => {
+test('diff checks no stored schema on a server that has none, such as etcd', async () => {
   const { service } = EtcdClient.prototype
   const schemas = (): Promise<never> => Promise.reject(new CallError(STATUS.UNIMPLEMENTED, ''))
   const spy = vi.spyOn(EtcdClient.prototype, 'service')
@@ -151,9 +151,9 @@ test('diff warns if an older member cannot show the schemas to the user', async 
   spy.mockImplementation(function (this: EtcdClient, ...args) {
     return { ...service.apply(this, args), schemas }
   })
-  const diff = 'diff /c/prod/shop/ - --format yaml --user'
-  expect((await quorate(`${diff} ann:ann`, TYPO)).err).toContain('folder schemas are not checked')
-  expect((await quorate(`${diff} root:root`, TYPO)).err).toContain('breaks the schema')
+  const { out, err } = await quorate('diff /c/prod/shop/ - --format yaml --user ann:ann', TYPO)
+  expect(out).toContain('800')
+  expect(err).not.toContain('schema')
 })
 
 test('watchers hides a range from a user who may not read all of it', async () => {

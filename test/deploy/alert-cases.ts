@@ -283,7 +283,11 @@ const BACKUP_CASES: readonly AlertCase[] = [
   {
     ...when(
       '25 hours of failed backups',
-      { [ofBackup(FAILURES)]: rising(1), [ofBackup(LAST_SUCCESS)]: steady(0) },
+      {
+        [ofBackup(FAILURES)]: rising(1),
+        [ofBackup(LAST_SUCCESS)]: steady(0),
+        [ofBackup(INTERVAL)]: steady(12 * 3600),
+      },
       ...['BackupFailing', 'BackupStale'],
     ),
     minutes: 25 * 60,

@@ -282,7 +282,7 @@ test('repeats the timeline and the TLS flags in the command that finishes it', a
   const line = `revert /f/ --prefix --rev ${past} --from ${backups} --history 1`
   const tls = '--insecure-skip-tls-verify=false'
   const { output } = await scene.run(`${line} ${tls} --yes`)
-  expect(output).toContain(`To finish: quorate ${line} --endpoints ${scene.endpoints} '${tls}'\n`)
+  expect(output).toContain(`To finish: quorate ${line} --endpoints ${scene.endpoints} ${tls}\n`)
 })
 
 test('stops with one sentence when the past is compacted during the prompt', async () => {
