@@ -95,7 +95,8 @@ async function list(
   if (flags.since !== undefined || compacted <= 1) return
   const startMs = from === undefined ? (await revisionsAround(client, 1)).knownTimeMs : 0
   // The time is printed in whole seconds, and `--at` must accept it.
-  const start = instantText(Math.ceil(startMs / 1000) * 1000, Date.now())
+  const roundedMs = Math.ceil(startMs / 1000) * 1000
+  const start = instantText(roundedMs, Math.max(roundedMs, Date.now()))
   const reach = startMs === 0 ? '' : `, so undo reaches back to ${start}`
   warn(`the history before revision ${compacted} is compacted${reach}`)
 }
