@@ -55,8 +55,7 @@ export interface PreviewResponse {
   readonly revision: number
   readonly counts: Readonly<Record<Kind, number>>
   readonly samples: readonly RevertSample[]
-  /** Absent from members up to release 0.9.0. */
-  readonly quotas?: readonly QuotaNeed[]
+  readonly quotas: readonly QuotaNeed[]
   /** Whether the user's permissions hide a part of the folder. */
   readonly isPartial: boolean
   readonly next: string | null

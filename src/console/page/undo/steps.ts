@@ -72,7 +72,7 @@ export function writtenCount({ counts }: PreviewResponse): number {
 }
 
 /** Returns the prefixes of the quotas that have too little room. */
-export function exceededQuotas({ quotas = [] }: PreviewResponse): string[] {
+export function exceededQuotas({ quotas }: PreviewResponse): string[] {
   const exceeds = (needed: number, left: number): boolean => left >= 0 && needed > left
   return quotas
     .filter((one) => exceeds(one.peakKeys, one.room.keys) || exceeds(one.peakBytes, one.room.bytes))
@@ -117,9 +117,8 @@ function addPreview(sum: PreviewResponse, step: PreviewResponse): PreviewRespons
   const samples = KINDS.flatMap((kind) =>
     all.filter((one) => one.kind === kind).slice(0, SAMPLES_MAX),
   )
-  const quotas = new Map(sum.quotas?.map((need) => [need.prefix, need]))
-  for (const need of step.quotas ?? [])
-    quotas.set(need.prefix, addNeed(quotas.get(need.prefix), need))
+  const quotas = new Map(sum.quotas.map((need) => [need.prefix, need]))
+  for (const need of step.quotas) quotas.set(need.prefix, addNeed(quotas.get(need.prefix), need))
   return { ...sum, counts, samples, quotas: [...quotas.values()], next: step.next }
 }
 
