@@ -2,7 +2,7 @@
 
 import { endOfPrefix } from '../base/key-range.ts'
 import { keyToBytes, type Key } from '../base/key.ts'
-import { SCHEMA_PREFIX } from '../base/schema-keys.ts'
+import { overlapsFolder, SCHEMA_PREFIX } from '../base/schema-keys.ts'
 import {
   SettingsService,
   type CheckedValue,
@@ -59,7 +59,7 @@ export async function findInvalidSchemas(client: EtcdClient): Promise<InvalidSch
   return invalid
 }
 
-/** Returns the folder schemas of a folder, and of the folders above and below it. etcd has none. */
+/** Returns the folder schemas of a folder, and of the folders above and below it. */
 export async function folderSchemas(
   client: EtcdClient,
   folder: Key,
@@ -75,8 +75,25 @@ export async function folderSchemas(
     }
   } catch (error) {
     if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
-    return []
+    return storedFolderSchemas(client, folder)
   }
+}
+
+/** etcd knows no schemas, but may store their keys. A user who may not read those gets none. */
+async function storedFolderSchemas(client: EtcdClient, folder: Key): Promise<PatternSchema[]> {
+  const found: PatternSchema[] = []
+  try {
+    for await (const page of schemaPages(client)) {
+      for (const { key, value } of page) {
+        const pattern = key.slice(SCHEMA_PREFIX.length) as Key
+        if (overlapsFolder(pattern, folder))
+          found.push({ pattern: keyToBytes(pattern), text: new TextDecoder().decode(value) })
+      }
+    }
+  } catch (error) {
+    if (!hasCode(error, STATUS.PERMISSION_DENIED)) throw error
+  }
+  return found
 }
 
 async function* schemaPages(client: EtcdClient): KeyPages {
