@@ -4,6 +4,7 @@ import { access } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
+import { withClient } from '../../client/endpoints.ts'
 import { LoginService } from '../../codec/generated/loginpb.ts'
 import { checkCredentials, clientOptions } from '../client-options.ts'
 import type { Invocation } from '../command-spec.ts'
@@ -17,7 +18,7 @@ import {
   removeContext,
   type SavedContext,
 } from './context-store.ts'
-import { loginClient, readLogin, type SavedLogin } from './saved-login.ts'
+import { readLogin, type SavedLogin } from './saved-login.ts'
 
 /** `context remove` has no flags for time limits. */
 const LOGOUT_MS = 5000
@@ -66,12 +67,8 @@ async function logOut(context: string): Promise<void> {
   const saved = await readLogin(context)
   if (saved === undefined || saved.expiresMs <= Date.now()) return
   const flags = { context, endpoints: [], dialTimeout: LOGOUT_MS, commandTimeout: LOGOUT_MS }
-  const client = loginClient(await clientOptions(flags))
-  try {
-    await client.service(LoginService).logout({ token: saved.token })
-  } finally {
-    await client.close()
-  }
+  const options = { ...(await clientOptions(flags)), user: undefined, token: undefined }
+  await withClient(options, (client) => client.service(LoginService).logout({ token: saved.token }))
 }
 
 async function existingPath(path: string): Promise<string> {
