@@ -3,7 +3,7 @@
  * no transactions, so a change between that check and the call goes unnoticed.
  */
 
-import { confirmChange } from '../ui/confirmation.tsx'
+import { showPrompt, type Prompt } from '../ui/confirmation.tsx'
 import type { Access, Changes, Removal } from './access.ts'
 import { t } from './texts.ts'
 
@@ -11,14 +11,17 @@ interface RemovalCalls extends Pick<Changes, 'add'> {
   readonly reload: () => Promise<Access>
 }
 
-export function confirmRemoval(
-  removal: Removal,
-  access: Access,
-  calls: RemovalCalls,
-  isAgain = false,
-): void {
+export function confirmRemoval(removal: Removal, access: Access, calls: RemovalCalls): void {
   const shown = removal.describe(access)
-  if (shown === undefined) return
+  if (shown !== undefined) showPrompt(promptOf(removal, shown, calls, false))
+}
+
+function promptOf(
+  removal: Removal,
+  shown: readonly [string, ...string[]],
+  calls: RemovalCalls,
+  isAgain: boolean,
+): Prompt {
   const [title, ...paragraphs] = shown
   const body = (
     <>
@@ -32,12 +35,12 @@ export function confirmRemoval(
       ))}
     </>
   )
-  const run = async (): Promise<void> => {
-    const current = await calls.reload()
-    const texts = removal.describe(current)
+  const run = async (): Promise<Prompt | undefined> => {
+    const texts = removal.describe(await calls.reload())
     if (texts === undefined) throw new Error(t('alreadyGone'))
-    if (texts.join('\n') === shown.join('\n')) await calls.add(removal.path, removal.request)
-    else confirmRemoval(removal, current, calls, true)
+    if (texts.join('\n') !== shown.join('\n')) return promptOf(removal, texts, calls, true)
+    await calls.add(removal.path, removal.request)
+    return undefined
   }
-  confirmChange({ title, body, action: removal.action, run })
+  return { title, body, action: { label: removal.action, run } }
 }

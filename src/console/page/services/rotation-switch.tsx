@@ -11,6 +11,7 @@ import { mayWrite } from '../own-permissions.ts'
 import { ask } from '../server.ts'
 import { user } from '../session.ts'
 import { confirmWrite, type Offer } from '../ui/write-confirmation.tsx'
+import { addressOf } from './address.ts'
 import { t } from './texts.ts'
 
 /** Lists cut a longer reason. */
@@ -127,11 +128,10 @@ function nothingToDo(
 }
 
 function Facts({ instance }: { readonly instance: ServiceState | undefined }): JSX.Element {
-  const { host = '', port = 0, disabled } = instance ?? {}
-  const address = port === 0 ? host : `${host.includes(':') ? `[${host}]` : host}:${port}`
+  const disabled = instance?.disabled
   return (
     <p class="quiet">
-      {host === '' ? t('notRegistered') : <code>{address}</code>}
+      {instance?.host ? <code>{addressOf(instance)}</code> : t('notRegistered')}
       {disabled && ` · ${t('isDisabled')}`}
       {disabled?.by && ` ${t('disabledBy', { by: disabled.by })}`}
       {disabled?.reason && <bdi>: {maskSecrets(disabled.reason)}</bdi>}

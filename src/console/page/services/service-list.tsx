@@ -7,6 +7,7 @@ import { linkTo } from '../route.ts'
 import { dateText, elapsedText } from '../time-text.ts'
 import { MaskedText } from '../ui/secret.tsx'
 import { Ago } from '../ui/time.tsx'
+import { addressOf } from './address.ts'
 import { maySwitch, RotationSwitch } from './rotation-switch.tsx'
 import { hasTags, tagsOf } from './tags.ts'
 import { t } from './texts.ts'
@@ -214,9 +215,4 @@ function State({ instance }: { readonly instance: ServiceState }): JSX.Element {
       <span class="quiet">{t('leaseOf', { duration: elapsedText(leaseSeconds * 1000) })}</span>
     </>
   )
-}
-
-function addressOf({ host, port }: ServiceState): string {
-  if (port === 0) return host
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }

@@ -9,16 +9,10 @@ import { Dialog } from './dialog.tsx'
 import { Problem } from './problem.tsx'
 import { WriteWarning } from './write-warning.tsx'
 
-export interface Question {
+export interface Prompt {
   readonly title: string
   /** Explains the consequences. */
   readonly body?: ComponentChildren
-  /** The label of the button that confirms. */
-  readonly action: string
-  readonly run: () => Promise<unknown>
-}
-
-export interface Prompt extends Pick<Question, 'title' | 'body'> {
   /** Without it, the dialog only informs. */
   readonly action?: {
     readonly label: string
@@ -30,11 +24,7 @@ export interface Prompt extends Pick<Question, 'title' | 'body'> {
 
 const pending = userSignal<Prompt | undefined>(undefined)
 
-/** For users and roles, which have no revisions. Keys and leases go through `confirmWrite`. */
-export function confirmChange({ action: label, run, ...question }: Question): void {
-  showPrompt({ ...question, action: { label, run: () => run().then(() => undefined) } })
-}
-
+/** Keys and leases go through `confirmWrite`, which calls this. */
 export function showPrompt(prompt: Prompt): void {
   pending.value = prompt
 }
