@@ -143,7 +143,7 @@ test("a user who may only read the folder gets its schema's errors", async () =>
   expect(err).toContain("required property 'workers'")
 })
 
-test('diff checks no stored schema on a server that has none, such as etcd', async () => {
+test('on etcd, diff checks a stored schema only for a user who may read its key', async () => {
   const { service } = EtcdClient.prototype
   const schemas = (): Promise<never> => Promise.reject(new CallError(STATUS.UNIMPLEMENTED, ''))
   const spy = vi.spyOn(EtcdClient.prototype, 'service')
@@ -151,9 +151,11 @@ test('diff checks no stored schema on a server that has none, such as etcd', asy
   spy.mockImplementation(function (this: EtcdClient, ...args) {
     return { ...service.apply(this, args), schemas }
   })
-  const { out, err } = await quorate('diff /c/prod/shop/ - --format yaml --user ann:ann', TYPO)
+  const diff = 'diff /c/prod/shop/ - --format yaml --user'
+  const { out, err } = await quorate(`${diff} ann:ann`, TYPO)
   expect(out).toContain('800')
   expect(err).not.toContain('schema')
+  expect((await quorate(`${diff} root:root`, TYPO)).err).toContain('breaks the schema')
 })
 
 test('watchers hides a range from a user who may not read all of it', async () => {
