@@ -5,6 +5,8 @@
 
 import type { ReadableSpan, SpanProcessor } from '@opentelemetry/sdk-trace'
 import { reasonOf } from '../base/reason.ts'
+import { CallError } from '../client/client-call.ts'
+import { STATUS } from '../rpc/status.ts'
 
 /** A span takes about 1 kB. */
 export const SPANS_MAX = 2048
@@ -23,6 +25,15 @@ const RETRY_MS = 1000
  * failures in a row, each batch is dropped on its first failure, until an export succeeds.
  */
 const TRIES_MAX = 30
+/** OTLP forbids sending a batch again after any other status. */
+const RETRYABLE: readonly number[] = [
+  STATUS.CANCELLED,
+  STATUS.DEADLINE_EXCEEDED,
+  STATUS.ABORTED,
+  STATUS.OUT_OF_RANGE,
+  STATUS.UNAVAILABLE,
+  STATUS.DATA_LOSS,
+]
 
 export const BEHIND = 'the collector does not keep up'
 
@@ -77,7 +88,8 @@ export class SpanQueue implements SpanProcessor {
       await this.#ports.send(batch)
       this.#failures = 0
     } catch (error) {
-      if (++this.#failures < TRIES_MAX) this.#spans.unshift(...batch)
+      const mayRetry = !(error instanceof CallError) || RETRYABLE.includes(error.code)
+      if (mayRetry && ++this.#failures < TRIES_MAX) this.#spans.unshift(...batch)
       else this.#ports.onDropped(reasonOf(error))
     }
     this.#isSending = false

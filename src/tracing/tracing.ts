@@ -4,7 +4,8 @@
  *     call ─► sampler ─► trace ─► OpenTelemetry's SDK ─► queue ─► OTLP over gRPC
  */
 
-import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
+import { unescape } from 'node:querystring'
+import { resourceFromAttributes } from '@opentelemetry/resources'
 import { TracerProvider } from '@opentelemetry/sdk-trace'
 import type { ServerUrl } from '../base/address.ts'
 import { CountedWarnings } from '../base/counted-warnings.ts'
@@ -54,17 +55,25 @@ function withTracing(
   const onDropped = (reason: string): void =>
     warnings.warn('traces', 'traces were dropped', { collector: address, reason })
   const queue = new SpanQueue({ send, onDropped })
-  const own = resourceFromAttributes({
+  // As in etcd, the flags override OTEL_RESOURCE_ATTRIBUTES and OTEL_SERVICE_NAME.
+  const resource = resourceFromAttributes({
+    ...attributesIn(process.env['OTEL_RESOURCE_ATTRIBUTES']),
     'service.name': serviceName,
     ...(instanceId !== '' && { 'service.instance.id': instanceId }),
   })
-  // As in etcd, the flags override OTEL_RESOURCE_ATTRIBUTES and OTEL_SERVICE_NAME.
-  const resource = detectResources({ detectors: [envDetector] }).merge(own)
   const tracer = new TracerProvider({ resource, spanProcessors: [queue] }).getTracer('quorate')
   const sampler = new CallSampler(ratePerMillion, { clock, random, queue, onDropped })
   const serverAttributes = { 'server.address': url?.path ?? url?.host, 'server.port': url?.port }
   const ports = { tracer, clock, originMs, serverAttributes }
   return methods.map((method) => tracedMethod(method, sampler, ports))
+}
+
+/** Reads the pairs as etcd does. The SDK's reader silently drops all if one value has an `=`. */
+function attributesIn(text = ''): Record<string, string> {
+  const pairs = [...text.matchAll(/([^,=]+)=([^,]*)/g)]
+  return Object.fromEntries(
+    pairs.map(([, name = '', value = '']) => [unescape(name.trim()), unescape(value.trim())]),
+  )
 }
 
 /**

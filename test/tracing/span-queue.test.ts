@@ -1,5 +1,7 @@
 import type { ReadableSpan } from '@opentelemetry/sdk-trace'
 import { expect, test, vi } from 'vitest'
+import { CallError } from '../../src/client/client-call.ts'
+import { STATUS } from '../../src/rpc/status.ts'
 import { BEHIND, SpanQueue, SPANS_MAX } from '../../src/tracing/span-queue.ts'
 import { fakeTimers } from '../server/support/test-cluster.ts'
 import { deferred } from '../support/deferred.ts'
@@ -39,7 +41,7 @@ test('holds a bounded number of spans for a hung collector, and sends them when 
 test('keeps its spans while the collector restarts', async () => {
   let isUp = false
   const { batches, drops } = filledQueue(20, async () => {
-    if (!isUp) throw new Error('refused')
+    if (!isUp) throw new CallError(STATUS.UNAVAILABLE, 'restarting')
   })
   await vi.advanceTimersByTimeAsync(1200)
   isUp = true
@@ -53,4 +55,13 @@ test('drops and reports a batch after half a minute of failures, and pauses befo
   expect(drops).toEqual([])
   await vi.advanceTimersByTimeAsync(1000)
   expect([batches.length, drops]).toEqual([30, ['refused']])
+})
+
+test('drops a batch that the collector refuses, and goes on with the next', async () => {
+  const refusals = [new CallError(STATUS.INVALID_ARGUMENT, 'bad span')]
+  const { batches, drops } = filledQueue(300, async () => {
+    if (refusals.length > 0) throw refusals.pop()!
+  })
+  await vi.advanceTimersByTimeAsync(200)
+  expect([batches, drops]).toEqual([[256, 44], ['bad span']])
 })

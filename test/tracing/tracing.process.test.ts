@@ -140,13 +140,13 @@ describe('OpenTelemetry’s variables', () => {
       OTEL_EXPORTER_OTLP_ENDPOINT: `https://${other.address}`,
       OTEL_EXPORTER_OTLP_HEADERS: 'Authorization=Bearer%20secret,team=a',
       OTEL_EXPORTER_OTLP_TRACES_HEADERS: 'team=b',
-      OTEL_RESOURCE_ATTRIBUTES: 'region=eu,service.name=other',
+      OTEL_RESOURCE_ATTRIBUTES: 'region=eu, url=/?a=b%2Cc;d+e,service.name=other',
     }
     const server = await bed.startQuorate({ args: flagsFor(receiver), env })
     const { id, traceparent } = newParent()
     await connect(server).ok('KV.Put', { key }, { metadata: { traceparent } })
     const [span] = await receiver.trace(id)
-    expect(span?.resource).toEqual({ region: 'eu', 'service.name': 'etcd' })
+    expect(span?.resource).toEqual({ region: 'eu', url: '/?a=b,c;d+e', 'service.name': 'etcd' })
     expect(receiver.headers).toMatchObject({ authorization: 'Bearer secret', team: 'b' })
     expect(other.requests).toEqual([])
     expect(server.child.output).toContain('ignoring OTEL_EXPORTER_OTLP_ENDPOINT')
