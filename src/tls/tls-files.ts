@@ -28,6 +28,8 @@ export interface UsedCertificate {
   /** The common name, which may be empty. */
   readonly name: string
   readonly serial: string
+  /** SHA-256. Two certificates may share their name and serial number. */
+  readonly fingerprint: string
   readonly validFromMs: number
   readonly validToMs: number
   readonly hasHost: boolean
@@ -201,10 +203,24 @@ function keysIn(path: string, readFile: ReadFile): readonly KeyObject[] {
 }
 
 function described(certificate: X509Certificate, role: UsedCertificate['role']): UsedCertificate {
-  const { subject, serialNumber: serial, validFrom, validTo } = certificate
+  const {
+    subject,
+    serialNumber: serial,
+    fingerprint256: fingerprint,
+    validFrom,
+    validTo,
+  } = certificate
   const name = /^CN=(.*)$/m.exec(subject)?.[1] ?? ''
   const [validFromMs, validToMs] = [Date.parse(validFrom), Date.parse(validTo)]
-  return { role, name, serial, validFromMs, validToMs, hasHost: namesHost(certificate) }
+  return {
+    role,
+    name,
+    serial,
+    fingerprint,
+    validFromMs,
+    validToMs,
+    hasHost: namesHost(certificate),
+  }
 }
 
 function readRevoked(path: string, readFile: ReadFile): ReadonlySet<string> {

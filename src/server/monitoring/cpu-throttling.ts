@@ -17,32 +17,36 @@ interface Periods {
 
 export class CpuThrottling {
   readonly #read: (path: string) => string
-  /** The periods between consecutive samples, oldest first. */
-  #recent: (Periods & { readonly atMs: number })[] = []
-  #last: (Periods & { readonly group: string | undefined }) | undefined
+  /** The counters of the process's group and of each parent, oldest sample first. */
+  #samples = new Map<string, (Periods & { readonly atMs: number })[]>()
 
   constructor(read = readOrEmpty) {
     this.#read = read
   }
 
-  /** The share of the last half minute's periods that were throttled. It is 0 without a limit. */
+  /**
+   * The share of the last half minute's periods that were throttled, in the group where it is
+   * highest. It is 0 without a limit.
+   */
   get share(): number {
-    const { all, throttled } = sumOf(this.#recent)
-    return all < PERIODS_MIN ? 0 : throttled / all
+    const shares = [...this.#samples.values()].map((samples) => {
+      const { all, throttled } = growthOf(samples)
+      return all < PERIODS_MIN ? 0 : throttled / all
+    })
+    return Math.max(0, ...shares)
   }
 
   /** Returns whether the process was throttled since the previous sample. */
   sample(nowMs: number): boolean {
     // The limit may be on a parent group, such as a pod's. The process may also have been moved.
-    const folders = groupFolders('cpu', this.#read)
-    const total = sumOf(folders.map((folder) => periodsIn(this.#read(`${folder}/cpu.stat`))))
-    const [group] = folders
-    const last = this.#last !== undefined && this.#last.group === group ? this.#last : total
-    const throttled = Math.max(0, total.throttled - last.throttled)
-    this.#last = { ...total, group }
-    this.#recent = this.#recent.filter(({ atMs }) => nowMs - atMs < WINDOW_MS)
-    this.#recent.push({ atMs: nowMs, all: Math.max(throttled, total.all - last.all), throttled })
-    return throttled > 0
+    const groups = groupFolders('cpu', this.#read).map((folder) => {
+      const earlier = this.#samples.get(folder) ?? []
+      const kept = earlier.filter(({ atMs }) => nowMs - atMs <= WINDOW_MS)
+      const periods = periodsIn(this.#read(`${folder}/cpu.stat`))
+      return [folder, [...kept, { ...periods, atMs: nowMs }]] as [string, typeof kept]
+    })
+    this.#samples = new Map(groups)
+    return groups.some(([, samples]) => growthOf(samples.slice(-2)).throttled > 0)
   }
 }
 
@@ -51,9 +55,8 @@ function periodsIn(stat: string): Periods {
   return { all: countOf(/^nr_periods (\d+)/m), throttled: countOf(/^nr_throttled (\d+)/m) }
 }
 
-function sumOf(periods: readonly Periods[]): Periods {
-  return {
-    all: periods.reduce((sum, { all }) => sum + all, 0),
-    throttled: periods.reduce((sum, { throttled }) => sum + throttled, 0),
-  }
+function growthOf(samples: readonly Periods[]): Periods {
+  const growth = (field: keyof Periods): number =>
+    (samples.at(-1)?.[field] ?? 0) - (samples[0]?.[field] ?? 0)
+  return { all: growth('all'), throttled: growth('throttled') }
 }

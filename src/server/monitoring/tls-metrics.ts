@@ -10,12 +10,14 @@ export function registerTlsMetrics(
 ): void {
   const timeGauge = (name: string, help: string, field: 'validFromMs' | 'validToMs'): void =>
     registerSamples(registry, 'gauge', name, help, () =>
-      [...statuses()].flatMap(([port, { certificates }]) =>
-        certificates.map(({ role, name: subject, serial, [field]: timeMs }) => ({
-          labels: { port, role, subject, serial },
-          value: timeMs / 1000,
-        })),
-      ),
+      [...statuses()].flatMap(([port, { certificates }]) => {
+        // A bundle may list a certificate twice, and Prometheus rejects a repeated series.
+        const distinct = new Map(certificates.map((one) => [one.role + one.fingerprint, one]))
+        return [...distinct.values()].map(({ role, name, serial, fingerprint, [field]: ms }) => ({
+          labels: { port, role, subject: name, serial, fingerprint },
+          value: ms / 1000,
+        }))
+      }),
     )
   timeGauge(
     'quorate_tls_certificate_start_timestamp_seconds',
@@ -56,7 +58,7 @@ function trustsClients(statuses: ReadonlyMap<string, TlsStatus>): boolean {
   const casOf = (port: string): string[] =>
     (statuses.get(port)?.certificates ?? [])
       .filter(({ role }) => role === 'trusted')
-      .map(({ name, serial }) => `${serial} ${name}`)
+      .map(({ fingerprint }) => fingerprint)
   const isShared = casOf('peer').some((ca) => casOf('client').includes(ca))
   return isShared && statuses.get('peer')?.restrictsNames === false
 }

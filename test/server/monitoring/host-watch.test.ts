@@ -60,6 +60,16 @@ test.each(Object.entries(LAYOUTS))(
   },
 )
 
+test('the periods of a parent with a looser limit do not dilute the throttled share', () => {
+  let periods = 0
+  const cpu = new CpuThrottling((path) => {
+    if (path === '/proc/self/cgroup') return '0::/pod/a'
+    return `nr_periods ${periods}\nnr_throttled ${path.includes('/a/') ? 0.4 * periods : 0}\n`
+  })
+  for (; periods <= 100; periods += 10) cpu.sample(100 * periods)
+  expect(cpu.share).toBe(0.4)
+})
+
 const ROOT = LAYOUTS["a container's root"]
 
 test('only the syncs of seconds without throttling or a stall count against the disk', async () => {
