@@ -52,10 +52,10 @@ export async function setSchema({
 async function refuseMistakes(pattern: string, text: string): Promise<void> {
   const { compileSchema, NO_TYPE } =
     await import('../../server/services/settings/schema-compiler.ts')
-  const { typos, warnings } = compileSchema(text)
+  const { mistakes, warnings } = compileSchema(text)
   // A folder is always an object.
   const lacksType = warnings.includes(NO_TYPE) && !isFolderPattern(pattern)
-  const mistake = typos[0] ?? (lacksType ? `${NO_TYPE}.` : undefined)
+  const mistake = mistakes[0] ?? (lacksType ? `${NO_TYPE}.` : undefined)
   if (mistake !== undefined) throw new UsageError(`${mistake} Correct it, or add --force`)
 }
 

@@ -79,7 +79,7 @@ async function fileRule(folder: Key, path: string): Promise<FolderRule> {
   const name = JSON.stringify(path)
   try {
     const validator = new FolderValidator(schemaOfFile(await readFile(path)))
-    if (validator.typos.length > 0) throw new Error(validator.typos[0])
+    if (validator.mistakes.length > 0) throw new Error(validator.mistakes[0])
     for (const warning of validator.warnings) warn(`Warning: ${name}: ${visible(warning)}`)
     return { name, validator, prefix: folder, folderOf: () => folder }
   } catch (error) {

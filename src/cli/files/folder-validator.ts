@@ -26,13 +26,13 @@ interface Leaf {
 
 export class FolderValidator {
   readonly warnings: readonly string[]
-  readonly typos: readonly string[]
+  readonly mistakes: readonly string[]
   readonly #validate: ValidateFunction
 
   /** Throws if the schema is invalid. */
   constructor(schema: string) {
-    const { validate, warnings, typos } = compileSchema(schema, true)
-    this.typos = typos
+    const { validate, warnings, mistakes } = compileSchema(schema, true)
+    this.mistakes = mistakes
     this.#validate = validate
     this.warnings = warnings
   }

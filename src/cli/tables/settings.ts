@@ -184,7 +184,10 @@ export const SETTINGS_COMMANDS = {
           { syntax: '<file>', help: 'the schema, or - for standard input', kind: 'file' },
         ],
         flags: [
-          { syntax: '--force', help: 'accept a schema without a type, or with an unknown keyword' },
+          {
+            syntax: '--force',
+            help: 'accept a schema without a type, or with a rule that is not checked',
+          },
         ],
         ...OWN,
         load: async () => (await schemas()).setSchema,

@@ -12,13 +12,16 @@ import { bounded } from './value-data.ts'
 export interface CompiledSchema {
   readonly validate: ValidateFunction
   readonly warnings: readonly string[]
-  /** Describes each unknown keyword or format that is probably meant as a rule. */
-  readonly typos: readonly string[]
+  /** Describes each part that is probably meant as a rule, and is not checked as one. */
+  readonly mistakes: readonly string[]
 }
 
 const DRAFTS = { '2020-12': Ajv2020, '2019-09': Ajv2019, 'draft-07': Ajv, 'draft-06': Ajv }
 /** Helm's charts name no draft in this way. */
 const ANY_DRAFT = /json-schema\.org\/schema#?$/
+/** The part of a URI between `//` and the path. */
+const AUTHORITY = /^(?:[^:/?#]+:)?\/\/([^/?#]*)/
+const USER_HOST_PORT = /^(?:[^@]*@)?(?:\[[^\]]*\]|[^:@]*)(?::\d*)?$/
 export const NO_TYPE =
   'a rule of the schema has no "type" that it applies to, so other values pass it'
 
@@ -50,6 +53,14 @@ export function compileSchema(text: string, allErrors = false): CompiledSchema {
   }
   const ajv = formats.default(new Draft(options), { keywords: false })
   ajv.removeKeyword('multipleOf').addKeyword(DECIMAL_MULTIPLE)
+  // The library's patterns take a bad authority, such as `db:80O8`, for the start of a path.
+  for (const name of ['uri', 'uri-reference'] as const) {
+    const format = formats.default.get(name) as RegExp | ((text: string) => boolean)
+    ajv.addFormat(name, (uri) => {
+      const fits = format instanceof RegExp ? format.test(uri) : format(uri)
+      return fits && USER_HOST_PORT.test(AUTHORITY.exec(uri)?.[1] ?? '')
+    })
+  }
   // Ajv would refuse an unknown format. `url` is in no draft, and its regular expression
   // backtracks.
   const get = (all: Ajv['formats'], name: string): unknown => {
@@ -60,7 +71,7 @@ export function compileSchema(text: string, allErrors = false): CompiledSchema {
   Object.assign(ajv, { formats: new Proxy(ajv.formats, { get }) })
   const validate = ajv.compile(schema)
   const typos = [...warnings].flatMap((warning) => typoIn(warning, ajv, '$schema' in given) ?? [])
-  return { validate, warnings: [...warnings], typos }
+  return { validate, warnings: [...warnings], mistakes: [...typos, ...misreadParts(text, draft)] }
 }
 
 /** A published schema names its draft, and may have many keywords and formats of its own. */
@@ -70,6 +81,26 @@ function typoIn(warning: string, ajv: Ajv, isPublished: boolean): string | undef
   const meant = misspelledWord(name, Object.keys(kind === 'format' ? ajv.formats : ajv.RULES.all))
   if (meant !== undefined) return `the ${kind} "${name}" checks nothing; did you mean "${meant}"?`
   return isPublished ? undefined : `the ${kind} "${name}" is unknown, and checks nothing.`
+}
+
+/** Describes the parts in which Ajv departs from the draft, so that it would pass bad values. */
+function misreadParts(text: string, draft: string): string[] {
+  const objects: Readonly<Record<string, unknown>>[] = []
+  JSON.parse(text, (name, value: unknown) => {
+    if (name !== '' && typeof value === 'object' && value !== null) objects.push({ ...value })
+    return value
+  })
+  const embedded = objects.filter(({ $id }) => typeof $id === 'string' && !$id.startsWith('#'))
+  const parts = {
+    'a rule for the field "__proto__" checks nothing.': objects.some((one) =>
+      Object.hasOwn(one, '__proto__'),
+    ),
+    'an inner "$id" beside "$ref" is not checked as this draft says.':
+      draft.includes('draft-0') && embedded.some((one) => '$ref' in one),
+    '"$recursiveRef" with an inner "$id" is not checked as its draft says.':
+      embedded.length > 0 && objects.some((one) => '$recursiveRef' in one),
+  }
+  return Object.entries(parts).flatMap(([mistake, isPresent]) => (isPresent ? mistake : []))
 }
 
 function objectOf(schema: unknown): Readonly<Record<string, unknown>> {

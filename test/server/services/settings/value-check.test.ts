@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Key } from '../../../../src/base/key.ts'
 import { keyPattern, problemWithPattern } from '../../../../src/base/schema-keys.ts'
+import { compileSchema } from '../../../../src/server/services/settings/schema-compiler.ts'
 import {
   checkValues,
   type ValueCheckResult,
@@ -149,4 +150,28 @@ test('reads YAML with only comments as null, and refuses a blank value or two do
   expect(problemOf(LIMITS, '# items: 5\n', 'a.yaml')).toContain('must be object')
   expect(problemOf({}, '\n', 'a.yaml')).toContain('is empty')
   expect(problemOf({}, 'items: 5\n---\nitems: 6', 'a.yaml')).toContain('a single document')
+})
+
+test.each(['uri', 'uri-reference'])('the format %s checks the host and the port', (format) => {
+  const passes = (uri: string): boolean => problemOf({ type: 'string', format }, uri) === undefined
+  const good = ['http://a:b@db:8008/x:y@z', 'http://[::1]:80', 'file:///etc', 'urn:a:b', 'x:/a:b']
+  expect(good.filter(passes)).toEqual(good)
+  expect(['http://db:80O8/', 'http://a@b@c/', 'http://::1/', 'http://a b'].filter(passes)).toEqual(
+    [],
+  )
+})
+
+const INNER = '"$defs": {"a": {"$id": "http://a/inner", "$ref": "#/$defs/b", "$defs": {"b": {}}}}'
+
+test.each([
+  ['2020-12', '"properties": {"__proto__": {"type": "number"}}', ['__proto__']],
+  ['2020-12', '"required": ["__proto__"]', []],
+  ['draft-07', INNER, ['$id']],
+  ['2020-12', INNER, []],
+  ['draft-07', '"$id": "http://a/", "$ref": "#/$defs/b", "$defs": {"b": {}}', []],
+  ['2019-09', '"items": {"$id": "inner", "items": {"$recursiveRef": "#"}}', ['$recursiveRef']],
+  ['2019-09', '"$recursiveAnchor": true, "items": {"$recursiveRef": "#"}', []],
+])('in %s, finds the parts of %s that Ajv would misread: %j', (draft, fields, parts) => {
+  const { mistakes } = compileSchema(`{"$schema": "${draft}", ${fields}}`)
+  expect(mistakes.map((mistake) => mistake.split('"')[1])).toEqual(parts)
 })
