@@ -300,3 +300,9 @@ function decoded(message: string): string {
     return message
   }
 }
+
+/** Adds the permission that a denied call needs, which the server's own message leaves out. */
+export function withNeededPermission(error: unknown, permission: string): unknown {
+  if (!(error instanceof CallError) || error.code !== STATUS.PERMISSION_DENIED) return error
+  return new CallError(error.code, `this needs ${permission}: ${error.message}`)
+}

@@ -10,6 +10,10 @@ import type { Invocation } from '../command-spec.ts'
 import { textOfKey } from '../raw-text.ts'
 import { callAndPrint, rangeOf, type RangeArgs, type RangeFlags } from './request.ts'
 
+export interface LiteralFlag {
+  readonly literal?: boolean
+}
+
 const auth = pb.AuthService
 const { READ, WRITE, READWRITE } = Permission_Type
 /** The root role has full access without any explicit permission. */
@@ -53,14 +57,24 @@ function rangeText(start: string, end: WireRange['rangeEnd']): string {
 }
 
 export function grantPermission(
-  invocation: Invocation<[role: string, type: string, ...RangeArgs], RangeFlags>,
+  invocation: Invocation<[role: string, type: string, ...RangeArgs], RangeFlags & LiteralFlag>,
 ): Promise<void> {
   const [name, type, ...range] = invocation.args
   const permType = Object.entries(Permission_Type).find(([known]) => known === type)?.[1]
   if (permType === undefined)
     throw new UsageError('the permission must be read, write or readwrite')
   const perm = { permType, ...permissionRange(range, invocation.flags) }
+  refusePattern(perm, invocation.flags)
   return callAndPrint(invocation, auth.roleGrantPermission, { name, perm }, `Role ${name} updated`)
+}
+
+/** Schemas and shells take `*` for a wildcard, but a permission with one gives no such access. */
+export function refusePattern({ key }: Permission, { literal }: LiteralFlag): void {
+  if (!key.includes('*') || literal) return
+  throw new UsageError(
+    `a permission has no wildcards, so ${textOfKey(key)} would cover only keys with a real *; ` +
+      'grant each prefix, or add --literal',
+  )
 }
 
 export function revokePermission(

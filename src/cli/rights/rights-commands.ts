@@ -12,6 +12,7 @@ import { UsageError } from '../../base/usage-error.ts'
 import { passwordOfFile } from '../../client/secret-sources.ts'
 import { visibleName } from '../../config/texts.ts'
 import { textOfFile } from '../../transfer/file-text.ts'
+import { refusePattern, type LiteralFlag } from '../actions/roles.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { confirm } from '../question.ts'
@@ -19,7 +20,7 @@ import { fileOfRights, rightsOfFile } from './rights-file.ts'
 import { goalOf, losesPassword, stepsOf, type RightsStep } from './rights-plan.ts'
 import { readRights, type Rights } from './rights.ts'
 
-interface ApplyFlags {
+interface ApplyFlags extends LiteralFlag {
   readonly prune?: boolean
   readonly force?: boolean
   readonly passwords?: string
@@ -65,6 +66,10 @@ export async function applyRights(invocation: RightsInvocation): Promise<number>
   }
   const now = await readRights(client)
   const goal = checkedGoal(now, file, flags.prune === true)
+  for (const [role, permissions] of file.roles) {
+    const held = new Set(now.roles.get(role)?.map(({ key }) => key))
+    for (const one of permissions) if (!held.has(one.key)) refusePattern(one, flags)
+  }
   const steps = stepsOf(now, goal, await passwordsOf(flags, now, goal))
   printPreview(steps)
   if (stepsOf(goal, goalOf(goal, file, true)).length > 0)

@@ -8,6 +8,7 @@ const roles = () => import('../actions/roles.ts')
 const rights = () => import('../rights/rights-commands.ts')
 
 const OWN = { formats: [], isExtension: true } as const
+const LITERAL = { syntax: '--literal', help: 'accept a * in a key, where it is no wildcard' }
 const FILE: ValueSpec = {
   syntax: '<file>',
   help: 'roles and users in YAML, or - for standard input',
@@ -81,6 +82,7 @@ export const AUTH_COMMANDS: CommandTable = {
             syntax: '--exact-passwords',
             help: "keep a password file's final line break, as a Kubernetes variable does",
           },
+          LITERAL,
           { syntax: '--dry-run', help: 'only show the difference' },
           { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
         ],
@@ -168,7 +170,7 @@ export const AUTH_COMMANDS: CommandTable = {
       'grant-permission': {
         summary: 'Give a role access to a key or a range',
         args: [ROLE, { ...PERMISSION, parse: (text) => text.toUpperCase() }, KEY, RANGE_END],
-        flags: RANGE_FLAGS,
+        flags: [...RANGE_FLAGS, LITERAL],
         formats: WITH_FIELDS,
         load: async () => (await roles()).grantPermission,
       },

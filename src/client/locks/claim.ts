@@ -3,10 +3,11 @@
  * its own, whose signal aborts when the place may be lost. It is renewed until `release`.
  */
 
-import type { Key } from '../../base/key.ts'
+import { keyToBytes, type Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue, type KeyValue } from '../../codec/generated/mvccpb.ts'
+import { withNeededPermission } from '../client-call.ts'
 import { ClientError } from '../client-error.ts'
 import { DialError } from '../dial-errors.ts'
 import type { EtcdClient } from '../etcd-client.ts'
@@ -220,7 +221,9 @@ export class Claim {
       return await retrying(this.#parts.client, attempt, { signal, mayRetry, onBreak })
     } catch (error) {
       signal.throwIfAborted()
-      throw isRefusal(error, 'lease-not-found') ? this.#lose(reasonOf(error)) : error
+      if (isRefusal(error, 'lease-not-found')) throw this.#lose(reasonOf(error))
+      const name = new TextDecoder().decode(keyToBytes(this.#name))
+      throw withNeededPermission(error, `readwrite on the prefix ${name}/`)
     }
   }
 }

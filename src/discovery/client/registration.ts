@@ -4,6 +4,7 @@
  */
 
 import { reasonOf } from '../../base/reason.ts'
+import { withNeededPermission } from '../../client/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { LeaseRenewals } from '../../client/lease-renewals.ts'
 import { Namespace } from '../../client/library/namespace.ts'
@@ -44,6 +45,7 @@ export class Registration {
   readonly #leaseParts: KeptLeaseParts
   readonly #instance: RegisteredInstance
   readonly #keys: InstanceKeys
+  readonly #permission: string
   readonly #ttl: number
   readonly #events: RegistrationEvents
   readonly #pauses: RetryPauses
@@ -84,6 +86,7 @@ export class Registration {
     }
     const { key } = instance
     this.#keys = new InstanceKeys(client.kv, names.key(key), names.key(checkKeyOf(key)))
+    this.#permission = `write on the key ${Buffer.from(names.key(key), 'latin1').toString()}`
     this.#instance = instance
     this.#ttl = ttl
     this.#events = events
@@ -183,7 +186,7 @@ export class Registration {
 
   #fail(error: unknown): undefined {
     if (isRefusal(error, 'lease-not-found')) this.#lease?.abandon(reasonOf(error))
-    else this.#report('keys', reasonOf(error))
+    else this.#report('keys', reasonOf(withNeededPermission(error, this.#permission)))
   }
 
   async #nextChange(watches: ResumableWatch[], signal: AbortSignal): Promise<void> {

@@ -70,6 +70,22 @@ function sharedTests(): void {
     })
   })
 
+  test('a new permission with a * needs --literal', async () => {
+    const file = FILE.replace('prefix: /shop/', 'prefix: /*/shop/')
+    const grant = 'role grant-permission shop read /config/*/shop/ --prefix'
+    for (const { code, err } of [await apply(file), await quorate(grant)])
+      expect([code, err]).toEqual([2, expect.stringContaining('a permission has no wildcards')])
+    expect((await apply(file, '--literal')).code).toBe(0)
+    expect((await apply(file)).code).toBe(0)
+    expect((await quorate(`${grant} --literal`)).code).toBe(0)
+  })
+
+  test('a denied lock names the permission that it needs', async () => {
+    expect((await quorate('lock /jobs/é', '', 'ann:ann-pw')).err).toBe(
+      'Error: this needs readwrite on the prefix /jobs/é/: etcdserver: permission denied\n',
+    )
+  })
+
   test('a narrowed permission loses its old access, also beside one of the same key', async () => {
     expect((await quorate('put /shop/a 1', '', 'ann:ann-pw')).code).toBe(0)
     await apply(FILE.replace('readwrite, prefix', 'read, prefix'))

@@ -185,6 +185,12 @@ test('two registrations of one id stop writing, whatever each may read and write
   }
 })
 
+test('a denied registration names the key that it must write', async () => {
+  const one = start(new ModelCluster(), A, 1, (access) => access === 'read')
+  await one.check(true)
+  expect(one.problem).toBe(`this needs write on the key ${A}: etcdserver: permission denied`)
+})
+
 test('a user who may not read undoes a write whose response was lost', async () => {
   const cluster = new ModelCluster()
   const one = start(cluster, A, 1, (access) => access === 'write')

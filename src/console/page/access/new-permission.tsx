@@ -24,6 +24,7 @@ export function NewPermission({
   const key = useSignal('')
   const isPrefix = useSignal(true)
   const { onSubmit, isBusy, error } = useSubmission(async () => {
+    if (key.value.includes('*')) throw new Error(t('noWildcards'))
     // A grant adds to the role's permission as it is now, not as the page has shown it.
     const current = await readRole(role.name)
     const perm = permissionOf(current, type.value, fromShown(key.value), isPrefix.value)

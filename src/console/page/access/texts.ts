@@ -27,6 +27,10 @@ export const t = translator({
   take: ['Revoke', '收回'],
   grantRole: ['Grant role', '授予角色'],
   grantPermission: ['Grant permission', '授予权限'],
+  noWildcards: [
+    'A permission has no wildcards. Grant each prefix. For keys with a real *, run quorate role grant-permission --literal.',
+    '权限不支持通配符，请逐个授予前缀。若键名确实含有 *，请运行 quorate role grant-permission --literal。',
+  ],
   prefix: ['As a prefix', '以此开头的所有键'],
   remove: ['Remove', '删除'],
   password: ['Password', '密码'],
