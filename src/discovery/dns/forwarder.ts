@@ -148,6 +148,7 @@ function exchange(
       const frames = new DnsFrames(onMessage)
       socket.on('data', (chunk: Buffer) => frames.push(chunk))
       socket.on('error', () => finish(undefined))
+      socket.on('close', () => finish(undefined))
       socket.write(framed([asked]))
     } else {
       const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4')

@@ -3,7 +3,8 @@
 import { decode, encode } from 'dns-packet'
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { createServer, type AddressInfo } from 'node:net'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Forwarder } from '../../../src/discovery/dns/forwarder.ts'
 import { recordingLogger } from '../../server/support/doubles.ts'
 import { freePort } from '../../support/processes/free-port.ts'
@@ -99,3 +100,16 @@ test.each(['udp', 'tcp'] as const)(
     expect(await forwarder.resolve('example.com', 'A')).toBeUndefined()
   },
 )
+
+test('does not wait for a resolver that closes the connection without an answer', async () => {
+  const closing = createServer((socket) => socket.once('data', () => socket.end()))
+  await once(closing.listen(0, '127.0.0.1'), 'listening')
+  const { port } = closing.address() as AddressInfo
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => {
+    vi.useRealTimers()
+    closing.close()
+  })
+  const forwarder = new Forwarder([{ host: '127.0.0.1', port }], recordingLogger())
+  expect(decode(await forwarder.ask(encode(QUERY), 'tcp'))).toMatchObject({ rcode: 'SERVFAIL' })
+})
