@@ -13,6 +13,8 @@
  * Members keep the peer URLs of their first start, so a cluster whose scheme or port differs
  * from that in n1.etcd gets folders of its own, such as n1-https-2379.etcd.
  *
+ * The ports for DNS, metrics and HTTP rise by the same steps.
+ *
  * All other flags go to every member. Ctrl-C stops them all, and the next start reuses their data.
  * If one member exits, the others keep running.
  */
@@ -44,6 +46,8 @@ const OWN_FLAGS = [
   'force-new-cluster',
   'config-file',
 ]
+/** Further listeners, whose ports differ from member to member. */
+const LISTEN_FLAG = /^--?listen-(dns|metrics|client-http)-urls(=|$)/
 
 let stopping = false
 const { dataDirectory, port, isSecure, flags } = parseArguments(process.argv.slice(2))
@@ -54,6 +58,7 @@ const suffix = folderSuffix()
 const members = PORT_STEPS.map((step, i) => ({
   name: `n${i + 1}`,
   color: COLORS[i],
+  sharedFlags: withPortsRaised(flags, step),
   clientPort: port + step,
   peerPort: port + step + 1,
   clientUrl: `${scheme}://${HOST}:${port + step}`,
@@ -90,6 +95,19 @@ function parseArguments(argv) {
     fail(`--port is the first client port, from 1 to ${highest}`)
   }
   return { dataDirectory: found['data-dir'], port, isSecure, flags }
+}
+
+/** A port of 0 stays, because the system then picks a free one. */
+function withPortsRaised(words, step) {
+  const raised = (port) => {
+    if (Number(port) + step <= 65_535) return Number(port) + step
+    return fail(`port ${port} is too high, because another member adds ${step} to it`)
+  }
+  return words.map((word, i) => {
+    const isValue = LISTEN_FLAG.test(words[i - 1] ?? '') && !words[i - 1].includes('=')
+    const hasUrls = isValue || LISTEN_FLAG.test(word)
+    return hasUrls ? word.replace(/(?<=:)[1-9]\d*(?=,|$)/g, raised) : word
+  })
 }
 
 function folderSuffix() {
@@ -154,7 +172,7 @@ async function makeCertificates() {
 }
 
 function start(member) {
-  const child = spawn(process.execPath, [SERVER, ...flags, ...flagsOf(member)], {
+  const child = spawn(process.execPath, [SERVER, ...member.sharedFlags, ...flagsOf(member)], {
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   copyLines(child.stdout, process.stdout, member)

@@ -26,12 +26,18 @@ describe('npm run cluster', () => {
   it('starts a cluster of three members, and stops them all', async () => {
     const port = await freeFirstPort()
     const folder = bed.temporaryDirectory()
-    const child = startCluster('--port', String(port), `--data-dir=${folder}`, '--max-txn-ops=2')
+    const other = await freeFirstPort()
+    const child = startCluster(
+      ...['--port', String(port), `--data-dir=${folder}`, '--max-txn-ops=2'],
+      ...['--listen-dns-urls', `dns://127.0.0.1:${other}`],
+      `--listen-metrics-urls=http://127.0.0.1:${other + 1}`,
+    )
     try {
       await child.waitForOutput(/all members are ready/)
       const endpoints = CLUSTER_STEPS.map((step) => `127.0.0.1:${port + step}`)
       const urls = endpoints.map((endpoint) => `http://${endpoint}`)
       expect(child.output).toContain(`quorate --endpoints ${urls.join(',')} `)
+      expect((await fetch(`http://127.0.0.1:${other + 30_001}/health`)).status).toBe(200)
       for (const endpoint of endpoints) {
         const client = new GrpcClient(endpoint)
         const { members } = await client.ok('Cluster.MemberList', {})
@@ -123,6 +129,7 @@ describe('npm run cluster', () => {
   it.each([
     [['--port', '70000'], /--port is the first client port/],
     [['--name=x'], /--name is set for each member by itself/],
+    [['--listen-dns-urls=dns://127.0.0.1:40000'], /port 40000 is too high/],
     [['--port'], /--port needs a value/],
   ])('%j is refused', async (args, message) => {
     const child = startCluster(...args)
