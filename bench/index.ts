@@ -170,7 +170,7 @@ function resultOf(targets: readonly Target[], rows: readonly Row[]): Result {
 const defaults: Readonly<Record<string, readonly string[]>> = {
   all: ['--rounds', '2', '--seconds', '4'],
   'etcd-tool': ['--rounds', '1', '--seconds', '3.5', '--warm-up', '1'],
-  'ordinary-day': ['--seconds', '15', '--warm-up', '540', '--value-bytes', '1000'],
+  'ordinary-day': ['--seconds', '15', '--warm-up', '540', '--value-bytes', '1000', '--rounds', '1'],
   responsive: ['--keys', '200000'],
   lease: ['--keys', '10000'],
   list: ['--clients', '32', '--keys', '10000', '--value-bytes', '10240'],

@@ -4,7 +4,7 @@
  */
 
 import type { Options } from '../options.ts'
-import { count, fixed, table } from '../report/table.ts'
+import { count, fixed, median, table } from '../report/table.ts'
 import { withTls } from '../servers/certificate.ts'
 import { anonymousBytes, type Target } from '../servers/server-process.ts'
 import { Cleanup } from '../storm/cleanup.ts'
@@ -25,10 +25,18 @@ export interface DaySample {
 /** The puts a second between the measurements, and after the last rate. */
 const USUAL_RATE = 20
 
+/** Each round deploys new clusters. Returns the samples of all rounds. */
 export async function benchOrdinaryDay(
   targets: readonly Target[],
   options: Options,
 ): Promise<DaySample[]> {
+  const samples: DaySample[] = []
+  for (let round = 0; round < options.rounds; round++)
+    samples.push(...(await benchRound(targets, options)))
+  return samples
+}
+
+async function benchRound(targets: readonly Target[], options: Options): Promise<DaySample[]> {
   const { rates, seconds, warmUpSeconds } = options
   const cleanup = new Cleanup()
   const deployments: Deployment[] = []
@@ -78,7 +86,19 @@ async function measure(
   }
 }
 
-export function ordinaryDayTable(targets: readonly Target[], all: readonly DaySample[]): string {
+/** Returns one sample for each server and case, with the medians over the rounds. */
+function medianSamples(samples: readonly DaySample[]): DaySample[] {
+  const caseOf = ({ target, age, rate }: DaySample): string => [target, age, rate].join()
+  return [...new Map(samples.map((one) => [caseOf(one), one])).values()].map((last) => {
+    const rounds = samples.filter((one) => caseOf(one) === caseOf(last))
+    const figures = ['milliCores', 'p50Ms', 'p99Ms', 'memoryMib'] as const
+    const medians = figures.map((name) => [name, median(rounds.map((one) => one[name]))])
+    return { ...last, ...Object.fromEntries(medians) }
+  })
+}
+
+export function ordinaryDayTable(targets: readonly Target[], rounds: readonly DaySample[]): string {
+  const all = medianSamples(rounds)
   const etcdLabel = targets.find(({ kind }) => kind === 'etcd')?.label
   const cases = all.filter(({ target }) => target === targets[0]?.label)
   const rows = cases.flatMap(({ age, rate }) => {
