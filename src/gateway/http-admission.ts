@@ -1,6 +1,6 @@
 /**
- * Refuses the HTTP requests of a connection that has many in flight and may not grow, whatever
- * their route.
+ * Refuses further HTTP requests, on any route, from a connection that already has many in flight
+ * and whose client is over its share of memory.
  */
 
 import { sendReply, type HttpHandler } from '../rpc/http-exchange.ts'

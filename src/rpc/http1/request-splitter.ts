@@ -27,7 +27,10 @@ export class RequestSplitter {
   #lines: 'start' | 'fields' | 'chunk-size' = 'start'
   /** The bytes of a body or a chunk that come before those lines. */
   #dataBytes = 0
-  /** A proxy may disagree about a lone LF between chunks, but no proxy writes one in a head. */
+  /**
+   * The request's head had a lone LF, so the lines of its chunks may have one too. Otherwise they
+   * may not, because a proxy could read them differently. A proxy never writes such a head.
+   */
   #hasLoneLf = false
 
   /** The input that is in no piece yet. */

@@ -192,7 +192,7 @@ export class KeyMemory {
     return Math.floor((limitBytes - usedBytes) / TOMBSTONE_BYTES) - applier.store.unwrittenDeletions
   }
 
-  /** A deletion of this many keys needs no free memory. */
+  /** Deletions of up to this many keys between two compactions are always admitted. */
   get #grantedKeys(): number {
     return Math.floor((this.#alarmBytes * DELETION_SHARE_MIN) / TOMBSTONE_BYTES)
   }

@@ -36,7 +36,7 @@ interface Second {
    * Zero if the member lacked CPU time, because a sync also takes long if its thread may not run.
    */
   readonly syncs: SyncCounts
-  /** The total at the start of the second. */
+  /** The connections that the member had refused before this second began. */
   readonly refusedBefore: number
 }
 
