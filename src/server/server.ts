@@ -144,6 +144,7 @@ export class MemberServer {
     upkeep.compactor.schedule()
     await startup.publish()
     this.peers.onCaughtUp()
+    stateGuard.onCaughtUp()
     this.#isCaughtUp = true
   }
 
@@ -367,7 +368,7 @@ export class MemberServer {
     const isAlone = this.#isCaughtUp && applier.membership.members.length === 1
     const isIdle = isAlone && consensus.isIdle && !services.authentication.hasTokens
     const lookMs = autoCompactor?.nextCheckMs ?? Infinity
-    if (this.accounts.governor.isTight) return false
+    if (this.accounts.governor.isTight || this.metrics.process?.isWatched === true) return false
     return isIdle && leaseLoop.mayRest(ms) && lookMs > (ageClock ?? clock).nowMs() + ms
   }
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { ProcessMetrics } from '../../src/server/monitoring/process-metrics.ts'
 import { Pulse, REST_MS } from '../../src/server/pulse.ts'
 import { isSettled, ManualClock } from './support/doubles.ts'
 import { k, putRequest, rangeRequest } from './support/requests.ts'
@@ -94,6 +95,15 @@ describe('a single server', () => {
 
   test('ticks once a second while idle', async () => {
     expect(await ticksWithin(10 * REST_MS)).toBe(10)
+  })
+
+  test('ticks on every heartbeat while it is scraped, so that its lag shows every freeze', async () => {
+    const { metrics } = server.server
+    metrics.process = new ProcessMetrics(metrics.registry)
+    expect(await ticksWithin(REST_MS)).toBe(1)
+    metrics.process.observe()
+    await ticksWithin(REST_MS)
+    expect(await ticksWithin(REST_MS)).toBe(REST_MS / HEARTBEAT_MS)
   })
 
   test('resumes a write blocked on the state store as promptly as without resting', async () => {

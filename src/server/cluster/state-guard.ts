@@ -4,6 +4,7 @@
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
+import { isMemoryStop } from '../../client/memory-stop.ts'
 import {
   AlarmRequest_AlarmAction as AlarmAction,
   AlarmType,
@@ -29,12 +30,17 @@ export interface StateGuardPorts {
   readonly logger: Logger
 }
 
+/** A member that restarts with more memory ends its own memory stop within this time. */
+const SETTLING_MS = 1000
+
 export class StateGuard {
   readonly #ports: StateGuardPorts
   readonly #check: CorruptionCheck
   readonly #quarantine: Quarantine
   readonly #spaceNotice: SpaceNotice
   #watchesAlarms = false
+  /** Undefined until the member has caught up, and Infinity once it has settled. */
+  #settlesAtMs: number | undefined
 
   constructor(ports: StateGuardPorts) {
     const { applier, raftNode, proposer, peers, logger } = ports
@@ -75,12 +81,21 @@ export class StateGuard {
     this.onAlarms()
   }
 
+  /** Starts logging a lack of space. Until now, an alarm may have been a thing of the past. */
+  onCaughtUp(): void {
+    this.#settlesAtMs = this.#ports.clock.nowMs() + SETTLING_MS
+    this.onAlarms()
+  }
+
   /** Called when alarms may have changed. */
   onAlarms(): void {
     if (!this.#watchesAlarms) return
     const alarms = this.#ports.applier.alarms.list()
     this.#quarantine.onAlarms(alarms)
-    this.#spaceNotice.onAlarms(alarms, this.#ports.applier.membership.members)
+    if (this.#settlesAtMs === undefined) return
+    const isSettled = this.#settlesAtMs === Infinity
+    const noted = alarms.filter(({ memberId, type }) => isSettled || !isMemoryStop(memberId, type))
+    this.#spaceNotice.onAlarms(noted, this.#ports.applier.membership.members)
   }
 
   /** Called after entries were applied. */
@@ -89,7 +104,11 @@ export class StateGuard {
   }
 
   tick(): void {
-    this.#check.tick(this.#ports.clock.nowMs())
+    const nowMs = this.#ports.clock.nowMs()
+    this.#check.tick(nowMs)
+    if (nowMs < (this.#settlesAtMs ?? Infinity)) return
+    this.#settlesAtMs = Infinity
+    this.onAlarms()
   }
 
   stop(): void {

@@ -9,10 +9,13 @@ import { registerOpenFiles } from './open-files.ts'
 
 /** prom-client's own timer cannot be turned off. */
 const NEVER_MS = 2 ** 31 - 1
+/** Longer than any usual interval between two scrapes. */
+const WATCHED_MS = 300_000
 
 export class ProcessMetrics {
   readonly #registry: Registry
   #lag: LoopLag | undefined
+  #scrapedMs = -Infinity
 
   constructor(registry: Registry) {
     this.#registry = registry
@@ -27,12 +30,18 @@ export class ProcessMetrics {
     release.set({ version: packageVersion() }, 1)
   }
 
+  /** While somebody reads the lag, the member must keep ticking: only a tick reveals a freeze. */
+  get isWatched(): boolean {
+    return performance.now() - this.#scrapedMs < WATCHED_MS
+  }
+
   onTick(lateMs: number): void {
     this.#lag?.onTick(lateMs)
   }
 
-  /** Starts collecting, once. */
+  /** Called for each scrape. The first one starts the collection. */
   observe(): void {
+    this.#scrapedMs = performance.now()
     if (this.#lag !== undefined) return
     this.#lag = new LoopLag()
     const { user, system } = process.cpuUsage()

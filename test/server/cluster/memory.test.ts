@@ -103,6 +103,17 @@ describe('the memory of keys and leases', () => {
       await cluster.run(put(leader, 'one more'))
     })
 
+    test.each([
+      [-10_000, 1],
+      [100_000, 0],
+    ])('after a restart with %i free bytes, logs its stop %i times', async (freeBytes, count) => {
+      const { short, restart } = await startStopped()
+      const logger = recordingLogger()
+      Object.assign(short.options, { logger })
+      await restart(freeBytes)
+      expect(logger.messages.filter((one) => one.includes('out of memory'))).toHaveLength(count)
+    })
+
     test('keeps its stop across a restart, unless that has made room', async () => {
       const { leader, short, restart } = await startStopped()
       await restart(-10_000)
