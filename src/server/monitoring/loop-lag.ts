@@ -34,7 +34,8 @@ export class LoopLag {
   #firedAtMs: number
   /** The time that the loop had been busy for, at the end of the last turn. */
   #busyMs: number
-  #tickDueMs = Infinity
+  /** The longest interval since the last tick. */
+  #longestMs = 0
 
   constructor(loop = NODE_LOOP) {
     this.#loop = loop
@@ -47,7 +48,9 @@ export class LoopLag {
    * A process that is frozen while it waits for events looks idle. Only a late tick reveals that.
    */
   onTick(lateMs: number): void {
-    this.#tickDueMs = Math.min(this.#tickDueMs, this.#loop.nowMs() - lateMs)
+    this.#catchUp()
+    if (lateMs > this.#longestMs + INTERVAL_MS) this.#micros.record(Math.round(lateMs * 1000))
+    this.#longestMs = 0
   }
 
   /** Replaces prom-client's gauges. */
@@ -64,18 +67,22 @@ export class LoopLag {
   }
 
   readonly #onTurnEnd = (): void => {
+    this.#catchUp()
+    this.#loop.afterTurn(this.#onTurnEnd)
+  }
+
+  #catchUp(): void {
     const nowMs = this.#loop.nowMs()
     const busyMs = nowMs - this.#loop.idleMs()
-    const idleUntilMs = Math.min(nowMs - (busyMs - this.#busyMs), this.#tickDueMs)
+    const idleUntilMs = nowMs - (busyMs - this.#busyMs)
     while (this.#firedAtMs + INTERVAL_MS <= idleUntilMs) this.#fire(this.#firedAtMs + INTERVAL_MS)
     if (this.#firedAtMs + INTERVAL_MS <= nowMs) this.#fire(nowMs)
     this.#busyMs = busyMs
-    this.#tickDueMs = Infinity
-    this.#loop.afterTurn(this.#onTurnEnd)
   }
 
   #fire(atMs: number): void {
     this.#micros.record(Math.round((atMs - this.#firedAtMs) * 1000))
+    this.#longestMs = Math.max(this.#longestMs, atMs - this.#firedAtMs)
     this.#firedAtMs = atMs
   }
 

@@ -59,6 +59,13 @@ test('counts a freeze while the loop waits, from the tick that it delayed', asyn
   expect(await scrape()).toMatchObject({ min: 10, max: 400 })
 })
 
+test('counts a freeze also if the turn ends before the late tick runs', async () => {
+  const { run, scrape } = simulatedLoop()
+  run(1, { idle: 500, busy: 0 })
+  run(1, { idle: 0, busy: 0, lateTick: 400 })
+  expect(await scrape()).toMatchObject({ max: 400 })
+})
+
 test("notices a long turn of Node's own loop", async () => {
   const scrape = scraperOf(new LoopLag())
   await nextTurn()
