@@ -85,7 +85,7 @@ groups:
         expr: quorate_lost_files{job=~".*quorate.*"} > 0
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} has lost a file of its data directory, and will not start again'
+          summary: '{{ $labels.instance }} has lost a file of its data directory, and may not start again'
           runbook: docs/outages.md#a-file-was-deleted
 
       - alert: QuorateDiskLow

@@ -18,6 +18,7 @@ import { SharedRun } from '../base/shared-run.ts'
 import type { EtcdSnapshot } from '../server/etcd-files/etcd-snapshot.ts'
 import type { MemberServer } from '../server/server.ts'
 import { LostFiles } from '../storage/lost-files.ts'
+import type { RaftLogStore } from '../storage/ports.ts'
 import { removeRescues, rescueAdvice, saveRescue } from '../storage/rescue-files.ts'
 import type { StorePaths } from '../storage/stores.ts'
 import { stopJobs } from './open-parts.ts'
@@ -43,12 +44,13 @@ export class Rescue {
   constructor(
     server: MemberServer,
     paths: StorePaths,
+    log: RaftLogStore,
     logger: Logger,
     onFatal: (error: Error) => void,
   ) {
     this.#server = server
     this.#folder = dirname(paths.state)
-    const files = new LostFiles(paths)
+    const files = new LostFiles(paths, log)
     // Two searches that are seconds apart keep a passing state from stopping a healthy member.
     this.#search = new SharedRun(() => (this.#isLastCheck ? files.confirm() : files.search()))
     this.#logger = logger

@@ -246,7 +246,7 @@ export class StartAttempt {
     this.#closers.push(() => sockets.close(0))
     const logger = log.logger('server')
     const onFatal = (error: Error): void => this.#onFatal(error)
-    const rescue = storage.paths && new Rescue(server, storage.paths, logger, onFatal)
+    const rescue = storage.paths && new Rescue(server, storage.paths, storage.log, logger, onFatal)
     watchHost({ server, storage, peers, sockets, rescue }, this.#surroundings, config, logger)
     let dns: DnsSockets | undefined
     if (config.listenDnsUrls.length > 0) {

@@ -5,13 +5,15 @@
  */
 
 import { readdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileName, readVersion } from './leveldb/level-manifest.ts'
-import { unlessAbsent } from './paths.ts'
+import { LOG_PAIRING, MEMBER_PAIRING } from './log/log-pairing.ts'
+import { LOG } from './log/log-place.ts'
+import { FORMAT_FILE } from './member-folder.ts'
+import { statOf, unlessAbsent } from './paths.ts'
+import type { RaftLogStore } from './ports.ts'
+import { CHECKPOINT } from './state/state-database.ts'
 import type { StorePaths } from './stores.ts'
-
-/** The databases inside the folders of the log and of the state. */
-const INNER_DATABASE = /^(?:segment-\d+|checkpoint)$/
 
 interface Listing {
   readonly names: readonly string[]
@@ -19,12 +21,18 @@ interface Listing {
 }
 
 export class LostFiles {
-  readonly #roots: readonly string[]
-  /** The result of the previous search, by folder. */
+  /** The files outside the databases that a start needs. */
+  readonly #files: readonly string[]
+  readonly #databases: () => readonly string[]
+  /** The result of the previous search, by the path of a file or a database. */
   #listings = new Map<string, Listing>()
 
-  constructor({ log, state }: StorePaths) {
-    this.#roots = [log, state]
+  constructor({ log, state }: StorePaths, store: Pick<RaftLogStore, 'segmentFolders'>) {
+    const member = dirname(state)
+    const link = join(member, LOG)
+    const linkFiles = [link, join(member, MEMBER_PAIRING), join(log, LOG_PAIRING)]
+    this.#files = [join(member, FORMAT_FILE), ...(log === link ? [] : linkFiles)]
+    this.#databases = () => [log, ...store.segmentFolders, state, join(state, CHECKPOINT)]
   }
 
   /**
@@ -34,13 +42,9 @@ export class LostFiles {
    */
   async search(): Promise<string[]> {
     const listings = new Map<string, Listing>()
-    const folders = [...this.#roots]
-    for (const folder of folders) {
-      const listing = await this.#list(folder)
-      listings.set(folder, listing)
-      const inner = listing.names.filter((name) => INNER_DATABASE.test(name))
-      folders.push(...inner.map((name) => join(folder, name)))
-    }
+    for (const folder of this.#databases()) listings.set(folder, await this.#list(folder))
+    for (const file of this.#files)
+      listings.set(file, { names: [], missing: (await statOf(file)) ? [] : [file] })
     const earlier = new Set([...this.#listings.values()].flatMap(({ missing }) => missing))
     this.#listings = listings
     return [...listings.values()].flatMap(({ missing }) =>

@@ -99,6 +99,8 @@ export interface RaftLogStore {
   bytesAfter(index: number): number
   /** Undefined if the log is in memory, or its file system does not say. */
   diskSpace(): Promise<DiskSpace | undefined>
+  /** The folders of the segments that the next start needs. */
+  readonly segmentFolders: readonly string[]
   /**
    * Drops every entry and continues the log at index + 1. Used after a snapshot is installed, or
    * when recovery finds a log without its checkpoint's entry. The hard state is kept. Durable when

@@ -1,4 +1,4 @@
-import { readdirSync, renameSync, writeFileSync } from 'node:fs'
+import { readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { expect, onTestFinished, test } from 'vitest'
@@ -7,25 +7,33 @@ import { temporaryDirectory } from '../support/storage/storage.ts'
 
 async function openDatabases() {
   const folder = await temporaryDirectory()
-  const paths = { log: join(folder, 'log'), state: join(folder, 'state') }
+  const paths = { log: join(folder, 'linked'), state: join(folder, 'state') }
+  const segmentFolders = [join(paths.log, 'segment-000001')]
   const databases: ClassicLevel[] = []
-  for (const path of [paths.log, join(paths.log, 'segment-000001'), paths.state]) {
+  for (const path of [paths.log, ...segmentFolders, paths.state, join(paths.state, 'checkpoint')]) {
     const db = new ClassicLevel(path)
     onTestFinished(() => db.close())
     await db.put('key', 'value')
     await db.compactRange('a', 'z')
     databases.push(db)
   }
-  return { folder, databases, files: new LostFiles(paths) }
+  symlinkSync(paths.log, join(folder, 'log'))
+  for (const name of ['format', 'log-pairing', 'log/pairing']) writeFileSync(join(folder, name), '')
+  return { folder, databases, files: new LostFiles(paths, { segmentFolders }) }
 }
 
 test.each([
-  ['log', /\.log$/],
-  ['log/segment-000001', /\.log$/],
+  ['', /^format$/],
+  ['', /^log$/],
+  ['', /^log-pairing$/],
+  ['linked', /^pairing$/],
+  ['linked', /\.log$/],
+  ['linked', /^segment-/],
+  ['linked/segment-000001', /\.log$/],
+  ['state', /^checkpoint$/],
   ['state', /\.ldb$/],
   ['state', /^CURRENT$/],
   ['state', /^MANIFEST/],
-  ['', /^state$/],
 ])(
   'in "%s", a file like %s counts as lost from the second search until it is back',
   async (place, pattern) => {
@@ -40,6 +48,12 @@ test.each([
     expect(await files.search()).toEqual([])
   },
 )
+
+test('a lost folder of the state counts together with its checkpoint', async () => {
+  const { folder, files } = await openDatabases()
+  renameSync(join(folder, 'state'), join(folder, 'away'))
+  expect(await files.confirm()).toEqual([join(folder, 'state'), join(folder, 'state/checkpoint')])
+})
 
 test('the files that LevelDB itself replaces are not lost', async () => {
   const { databases, files } = await openDatabases()

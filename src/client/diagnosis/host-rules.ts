@@ -64,7 +64,7 @@ export function network(facts: ClusterFacts): Verdict[] {
 export const files = eachHost(({ lostFiles }, name) => {
   if (lostFiles === 0) return undefined
   return critical(
-    `${name} has lost ${counted(lostFiles, 'file')} of its data directory, and will not start again.`,
+    `${name} has lost ${counted(lostFiles, 'file')} of its data directory, and may not start again.`,
     'Do not restart it. It exits once it has saved a rescue snapshot; if it cannot, its log says why. ' +
       'Stop whatever deletes files there, such as a cleanup of *.log.',
   )

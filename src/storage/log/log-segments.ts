@@ -110,6 +110,11 @@ export class LogSegments {
     await this.#newest.startAppending(this.#options.isSynced, this.#writer)
   }
 
+  /** Includes the prepared segment, because blocks will go there. */
+  get folders(): string[] {
+    return [...this.#segments, this.#next].flatMap((segment) => segment?.directory ?? [])
+  }
+
   /** See LevelAppender. */
   get isDirect(): boolean {
     return this.#newest.isDirect

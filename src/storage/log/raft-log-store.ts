@@ -225,6 +225,10 @@ class LevelRaftLogStore implements RaftLogStore {
     this.#compacting = Promise.resolve()
   }
 
+  get segmentFolders(): readonly string[] {
+    return this.#segments.folders
+  }
+
   get isDirect(): boolean {
     return this.#segments.isDirect
   }

@@ -34,7 +34,7 @@ import { corrupt, isDamage, type StorageFailure, unwritable } from '../failure.t
 import { STAND_IN_NAME } from '../leveldb/hard-links.ts'
 import { isUnfinished } from '../../durable/durable-file.ts'
 
-const CHECKPOINT = 'checkpoint'
+export const CHECKPOINT = 'checkpoint'
 /**
  * The saved index. It is in the records' folder so that it is replaced with them; LevelDB ignores
  * it.
