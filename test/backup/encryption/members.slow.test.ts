@@ -66,6 +66,8 @@ test.concurrent('members turn encryption on and change the key one at a time, an
   expect(doctor.child.output).toContain('Some members have a backup key, but not')
   await restart(second, OLD)
   await cluster.moveLeaderTo(first)
+  // A former leader finishes its backup for a moment, and this one has no key. A stop awaits that.
+  await restart(last)
   await saved(first, await put(first, 'secret-1'))
   await restorable(first, false)
   await logs(first, `${last.name} lacks the key`)
