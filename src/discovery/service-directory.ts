@@ -3,24 +3,26 @@
  * unknown in this data center are looked up in the copies of others, nearest first.
  */
 
-import { keyFromText, keyToBytes } from '../base/key.ts'
-import { prefixRange, type KeyRange } from '../base/key-range.ts'
+import { keyFromText, keyToBytes, type Key } from '../base/key.ts'
+import { endOfPrefix, keyRange, prefixRange, type KeyRange } from '../base/key-range.ts'
 import { isMarkKey, markKeyOf } from '../base/mark-keys.ts'
-import type { Logger } from '../base/ports.ts'
+import type { Clock, Logger } from '../base/ports.ts'
 import type { LeaseTable } from '../lease/lease-table.ts'
 import { decodeKeyValue, type KeyValue } from '../mvcc/kv.ts'
 import type { Revision } from '../mvcc/revision.ts'
-import type { Store } from '../mvcc/store.ts'
+import type { KeyVersion, Store } from '../mvcc/store.ts'
 import type { MemberView } from '../server/member-view.ts'
 import { countChanges } from './change-count.ts'
 import { Datacenters } from './datacenters.ts'
 import { isBelow, joinNames, keyOfName, splitName, zoneOf } from './dns-name.ts'
+import { EntryWindows } from './entry-windows.ts'
 import { readEntry, readFields, type ServiceEntry } from './service-entry.ts'
 import { homeKey, keyIn } from './service-keys.ts'
 
 export interface DirectoryState {
   readonly store: Store
   readonly leases: LeaseTable
+  readonly clock: Clock
   /** Increases whenever a key below /skydns/ changes, here or in a copy. */
   readonly changeCount: () => number
   readonly datacenters: Pick<Datacenters, 'list' | 'version'>
@@ -29,7 +31,7 @@ export interface DirectoryState {
 export function directoryState(member: MemberView): DirectoryState {
   const { store, leases } = member.applier
   const datacenters = new Datacenters(store, member.wallMs)
-  return { store, leases, changeCount: countChanges(member), datacenters }
+  return { store, leases, clock: member.clock, changeCount: countChanges(member), datacenters }
 }
 
 /** Limit the main-thread work for one question: per name, and in total. */
@@ -61,6 +63,7 @@ export class ServiceDirectory {
   readonly #ownName: string
   readonly #logger: Logger | undefined
   readonly #reported = new Set<string>()
+  readonly #windows: EntryWindows
   #readsLeft = READS_MAX
   #skipsLeft = SKIPS_MAX
   #seen = { generation: -1, changes: -1, order: -1 }
@@ -70,6 +73,7 @@ export class ServiceDirectory {
   constructor(state: DirectoryState, zones: readonly string[], ownName = '', logger?: Logger) {
     this.#logger = logger
     this.#state = state
+    this.#windows = new EntryWindows(state.clock)
     this.#zones = zones
     this.#ownName = ownName
   }
@@ -89,11 +93,11 @@ export class ServiceDirectory {
     return this.#state.store.currentRevision
   }
 
-  /** Increases whenever an entry may have changed. Read for every question. */
+  /** Increases whenever the entries of a name may have changed. Read for every question. */
   get version(): number {
     const { store, changeCount, datacenters } = this.#state
     const generation = store.generation
-    const changes = changeCount()
+    const changes = changeCount() + this.#windows.period
     const order = datacenters.version
     const seen = this.#seen
     if (generation !== seen.generation || changes !== seen.changes || order !== seen.order) {
@@ -162,33 +166,30 @@ export class ServiceDirectory {
 
   #at({ name, datacenter }: Place): readonly ServiceEntry[] | undefined {
     const key = keyFromText(keyIn(datacenter, keyOfName(name)))
-    return this.#read({ type: 'point', key }, datacenter, () => true)
+    return this.#read(this.#first([{ type: 'point', key }]), datacenter)
   }
 
   #below(place: Place): readonly ServiceEntry[] | undefined {
     const { name, datacenter } = place
-    const read = (
-      start: string,
-      isWanted: (key: string) => boolean,
-    ): readonly ServiceEntry[] | undefined =>
-      this.#read(prefixRange(keyFromText(keyIn(datacenter, start))), datacenter, isWanted)
+    const prefixOf = (start: string): Key => keyFromText(keyIn(datacenter, `${start}/`))
     const segments = keyOfName(name).split('/')
     const wildcard = segments.findIndex((segment) => WILDCARDS.has(segment))
-    if (wildcard !== -1) {
-      return read(`${segments.slice(0, wildcard).join('/')}/`, (key) => matches(key, segments))
-    }
-    return read(`${keyOfName(name)}/`, () => true) ?? this.#at(place)
+    if (wildcard === -1)
+      return this.#read(this.#window(prefixOf(keyOfName(name))), datacenter) ?? this.#at(place)
+    // A moving window would have matches at some times, and none at others.
+    const range = prefixRange(prefixOf(segments.slice(0, wildcard).join('/')))
+    return this.#read(this.#first([range]), datacenter, (key) => matches(key, segments))
   }
 
   #read(
-    range: KeyRange,
+    records: Iterable<KeyValue>,
     datacenter: string | undefined,
-    isWanted: (key: string) => boolean,
+    isWanted: (key: string) => boolean = () => true,
   ): readonly ServiceEntry[] | undefined {
     if (this.#readsLeft <= 0) return undefined
     const entries: ServiceEntry[] = []
     let hasKeys = false
-    for (const { key: storedKey, value, lease } of this.#inRotation(range)) {
+    for (const { key: storedKey, value, lease } of records) {
       const key = homeKey(Buffer.from(keyToBytes(storedKey)).toString())
       if (!isWanted(key)) continue
       hasKeys = true
@@ -199,20 +200,42 @@ export class ServiceDirectory {
     return hasKeys ? entries : undefined
   }
 
+  /** Yields the records below a prefix, or its current window of them if there are too many. */
+  *#window(prefix: Key): Generator<KeyValue, void> {
+    const start = this.#windows.startOf(prefix)
+    const end = endOfPrefix(prefix) ?? prefix
+    const taken: Key[] = []
+    const ranges = [keyRange(start, end), keyRange(prefix, start)]
+    const isWhole = yield* this.#first(ranges, taken)
+    if (isWhole) this.#windows.onWhole(prefix)
+    else this.#windows.onFull(prefix, taken)
+  }
+
+  /** Yields records up to the limits, and adds their keys to `taken`. Returns whether that is all. */
+  *#first(ranges: readonly KeyRange[], taken: Key[] = []): Generator<KeyValue, boolean> {
+    for (const { key, modRevision } of this.#inRotation(ranges)) {
+      if (taken.length === ENTRIES_MAX || this.#readsLeft <= 0) return false
+      taken.push(key)
+      yield this.#record(modRevision)
+    }
+    return true
+  }
+
   /**
-   * Yields the records of a range, without marks and disabled entries. A name that has only those
-   * does not exist, so another data center answers for it.
+   * Yields the versions of these ranges, without marks and disabled entries. A name that has only
+   * those does not exist, so another data center answers for it.
    */
-  *#inRotation(range: KeyRange): Generator<KeyValue, void> {
+  *#inRotation(ranges: readonly KeyRange[]): Generator<KeyVersion, void> {
     const { store } = this.#state
     const { currentRevision } = store
-    const cursor = store.cursor(range, currentRevision)
-    let left = ENTRIES_MAX
-    while (!cursor.isDone && this.#skipsLeft > 0) {
-      for (const { key, modRevision } of cursor.next(ENTRIES_MAX)) {
-        if (isMarkKey(key) || store.versionAt(markKeyOf(key), currentRevision)) this.#skipsLeft--
-        else if (left-- > 0 && this.#readsLeft > 0) yield this.#record(modRevision)
-        else return
+    for (const range of ranges) {
+      const cursor = store.cursor(range, currentRevision)
+      while (!cursor.isDone && this.#skipsLeft > 0) {
+        for (const version of cursor.next(ENTRIES_MAX)) {
+          const { key } = version
+          if (isMarkKey(key) || store.versionAt(markKeyOf(key), currentRevision)) this.#skipsLeft--
+          else yield version
+        }
       }
     }
   }

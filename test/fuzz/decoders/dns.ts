@@ -27,6 +27,7 @@ function responderOver(value: Uint8Array): DnsResponder {
   const state = {
     store,
     leases: new LeaseTable(),
+    clock: { nowMs: () => 0 },
     changeCount: () => 0,
     datacenters: { list: [], version: 0 },
   }
