@@ -23,6 +23,7 @@ import {
   EXIT_KEYS_LEFT,
   revertLine,
   review,
+  stateReader,
   warnOfRoom,
   writeReviewed,
   type Goal,
@@ -162,8 +163,8 @@ async function checkStillInEffect(
   written: ReadonlySet<Key>,
   revision: number,
 ): Promise<void> {
-  const keys = new RemoteKeys(client)
-  const states = { past: goal.pages(keys), base: keys.pages(goal.range, revision) }
+  const read = stateReader(new RemoteKeys(client), goal.range)
+  const states = { past: read(goal.state), base: read(revision) }
   for await (const page of goal.compare(states)) {
     const lost = page.find((one) => (written.size === 0 ? isWritten(one) : written.has(one.key)))
     if (lost === undefined) continue
@@ -216,7 +217,7 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
     count: entries.length,
     source,
     isPruned,
-    async *pages(): KeyPages {
+    async *state(): KeyPages {
       for (let at = 0; at < entries.length; at += PAGE_KEYS) {
         yield entries.slice(at, at + PAGE_KEYS).map(recordOf)
       }

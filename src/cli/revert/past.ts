@@ -11,6 +11,7 @@ import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import { backupOf, type FromFlags } from '../actions/request.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
+import type { Goal } from './reviewed-write.ts'
 
 export interface PastFlags extends FromFlags {
   readonly rev?: number
@@ -18,12 +19,8 @@ export interface PastFlags extends FromFlags {
   readonly at?: number | 'now'
 }
 
-export interface Past {
+export interface Past extends Pick<Goal, 'count' | 'state'> {
   readonly revision: number
-  /** The number of keys in the range. */
-  readonly count: number
-  /** Reads the range from its start; may be called more than once. */
-  pages(keys: RemoteKeys): KeyPages
 }
 
 const PAGE_KEYS = 1000
@@ -58,7 +55,7 @@ async function pastInHistory(
   const revision = at === undefined ? rev : await revisionAt(client, at)
   if (revision === undefined) throw new UsageError('say how far to go back, with --rev or --at')
   const { count } = await new RemoteKeys(client).range({ ...range, revision, countOnly: true })
-  return { revision, count, pages: (keys) => keys.pages(range, revision) }
+  return { revision, count, state: revision }
 }
 
 /** A backup is ordered by revision, so the range has to be sorted in memory. */
@@ -77,7 +74,7 @@ async function pastInBackup(
       yield records.slice(start, start + PAGE_KEYS).map(decodeKeyValue)
     }
   }
-  return { revision, count: records.length, pages }
+  return { revision, count: records.length, state: pages }
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   type DifferencePages,
   type States,
 } from '../../client/revert/differences.ts'
+import { KeySelection } from '../../client/revert/key-selection.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { previewOf, revert, type RevertOutcome, type Preview } from '../../client/revert/revert.ts'
 import { RoomForecast, type RoomNeed } from '../../client/revert/room-forecast.ts'
@@ -53,8 +54,8 @@ export interface Goal extends BulkWriter {
   readonly range: WireRange
   /** The number of keys in that state. */
   readonly count: number
-  /** Reads the state from its start; may be called more than once. */
-  pages(keys: RemoteKeys): KeyPages
+  /** A revision of the cluster, or a function that reads the state from its start. */
+  readonly state: number | (() => KeyPages)
   /** Defaults to `differencesOf`. */
   readonly compare?: (states: States) => DifferencePages
   readonly onWritten?: (key: Key) => void
@@ -72,6 +73,8 @@ export interface Review extends Preview {
   /** The reasons of their schemas. */
   readonly problems: readonly string[]
   readonly needs: readonly RoomNeed[]
+  /** The keys that differ, if they are few. */
+  readonly differing: KeySelection
 }
 
 export interface Wording {
@@ -107,8 +110,14 @@ export async function review(
   const forecast = new RoomForecast(await screen.rooms())
   const refused = new Tally()
   const problems: string[] = []
+  const differing = new KeySelection(keyCount)
+  const changed = new KeySelection(keyCount)
+  if (typeof goal.state === 'number') await keys.selectChanged(changed, range, goal.state)
+  else changed.drop()
+  const read = stateReader(keys, range, changed.keys)
   async function* screened(pages: DifferencePages): AsyncGenerator<readonly Difference[], void> {
     for await (const page of pages) {
+      for (const { key } of page) differing.add(key)
       const refusals = await screen.refusalsOf(page)
       forecast.add(page.filter(({ key }) => !refusals.has(key)))
       for (const [key, refusal] of refusals) {
@@ -126,12 +135,27 @@ export async function review(
         yield page
       }
     }
-    const states = { past: counted(goal.pages(keys)), base: counted(keys.pages(range, base)) }
+    const states = { past: counted(read(goal.state)), base: counted(read(base)) }
     return previewOf(screened(compare(states)), shown)
   })
   const { restore, change, delete: deleted } = preview.counts
   const total = restore + change + deleted
-  return { ...preview, base, keyCount, total, refused, problems, needs: forecast.finish() }
+  const needs = forecast.finish()
+  return { ...preview, base, keyCount, total, refused, problems, needs, differing }
+}
+
+/** Returns a function that reads a state of the range. With `selected`, it reads only those keys. */
+export function stateReader(
+  keys: RemoteKeys,
+  range: WireRange,
+  selected?: ReadonlySet<Key>,
+): (state: Goal['state']) => KeyPages {
+  return async function* (state) {
+    if (typeof state === 'number')
+      yield* selected ? keys.selectedPages(selected, state) : keys.pages(range, state)
+    else
+      for await (const page of state()) yield page.filter(({ key }) => selected?.has(key) ?? true)
+  }
 }
 
 export function warnOfRoom({ needs }: Review): void {
@@ -141,18 +165,18 @@ export function warnOfRoom({ needs }: Review): void {
 export async function writeReviewed(
   { client }: Invocation<unknown>,
   goal: Goal,
-  { base, total, refused }: Review,
+  { base, total, refused, differing }: Review,
   wording: Wording,
 ): Promise<WriteResult> {
   const { range, compare = differencesOf } = goal
   const stop = new AbortController()
   const keys = new RemoteKeys(client, stop.signal, () => warn(MEMORY_STOP_NOTE))
   const start = (await keys.range({ key: range.key, countOnly: true })).header?.revision ?? 0
-  const pages = compare({
-    past: goal.pages(keys),
-    base: keys.pages(range, base),
-    now: start === base ? undefined : keys.pages(range, start),
-  })
+  // Any other key was as it should be at the review, and still is.
+  if (start !== base) await keys.selectChanged(differing, range, base)
+  const read = stateReader(keys, range, differing.keys)
+  const now = start === base ? undefined : read(start)
+  const pages = compare({ past: read(goal.state), base: read(base), now })
   const tally = new Tally()
   const screen = new ValueScreen(remoteCheck(client))
   const writable = refused.skipped === 0 ? pages : withoutRefused(pages, screen, tally)

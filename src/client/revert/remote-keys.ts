@@ -6,18 +6,22 @@ import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { hasCode } from '../client-call.ts'
 import type { EtcdClient } from '../etcd-client.ts'
+import { changePages } from '../history.ts'
 import { keyPages, type KeyPages, type WireRange } from '../key-pages.ts'
 import { LeaseRenewals } from '../lease-renewals.ts'
 import { waitForWrites } from '../memory-stop-errors.ts'
 import { isRefusal } from '../refusals.ts'
 import { limitedRetries, type Retries } from '../retries.ts'
 import { isTemporary } from '../retry-policy.ts'
+import type { KeySelection } from './key-selection.ts'
 import type { MarkerPort } from './write-markers.ts'
 
 /** The pauses between this many attempts add up to about 8 seconds, enough for an election. */
 const ATTEMPTS = 14
 /** A renewal on a frozen member must leave time to try another. */
 const RENEWAL_TIMEOUT_MS = 1500
+/** Limits the memory of the responses, since each value may be large. */
+const READS_IN_FLIGHT = 16
 
 export class RemoteKeys implements MarkerPort {
   /** The highest revision in a transaction's response. It also covers a lost earlier attempt. */
@@ -104,6 +108,41 @@ export class RemoteKeys implements MarkerPort {
         else await retries.pauseAfter(error)
       }
     }
+  }
+
+  /** Reads these keys at one revision. */
+  async *selectedPages(selected: ReadonlySet<Key>, revision: number): KeyPages {
+    const keys = [...selected].sort()
+    const retries = this.retries()
+    while (keys.length > 0) {
+      this.#signal?.throwIfAborted()
+      const reads = keys.slice(0, READS_IN_FLIGHT).map((key) => this.range({ key, revision }))
+      const responses = await Promise.all(reads).catch((error) => retries.pauseAfter(error))
+      if (responses === undefined) continue
+      retries.reset()
+      keys.splice(0, READS_IN_FLIGHT)
+      yield responses.flatMap(({ kvs }) => kvs.map(decodeKeyValue))
+    }
+  }
+
+  /**
+   * Adds the keys that have changed after a revision. It drops the selection if the server cannot
+   * tell, as etcd cannot.
+   */
+  async selectChanged(selection: KeySelection, range: WireRange, after: number): Promise<void> {
+    if (selection.keys === undefined) return
+    const query = { ...range, afterRevision: after, limit: selection.limit, maxValueBytes: 1 }
+    let isWhole = false
+    try {
+      for await (const { changes, more, compactRevision } of changePages(this.#client, query)) {
+        for (const { key } of changes) selection.add(key)
+        if (compactRevision > after || selection.keys === undefined) break
+        isWhole = !more
+      }
+    } catch {
+      // If the failure lasts, the read of the whole range reports it.
+    }
+    if (!isWhole) selection.drop()
   }
 
   /** Beats paging, because etcd counts all the remaining keys for every page. */

@@ -199,6 +199,34 @@ Left 3 keys that somebody changed in the meantime:
   expect(Object.values(await scene.contents())).toEqual(['prompt', 'run', 'v', 'prompt'])
 })
 
+test('reads only the changed keys of a large folder, and still notices a change during the prompt', async () => {
+  const scene = await newScene()
+  const full = await scene.deletedFolder(320)
+  const pages = vi.spyOn(RemoteKeys.prototype, 'pages')
+  onTestFinished(() => pages.mockRestore())
+  await mustSucceed(scene.run(`revert /f/ --prefix --rev ${full} --yes`))
+  expect(pages).toHaveBeenCalled()
+
+  const past = await scene.put('/g', 'outside')
+  const before = await scene.contents()
+  await scene.put('/f/10001', 'changed')
+  await scene.put('/f/new', 'x')
+  await scene.client.ok('KV.DeleteRange', { key: Buffer.from('/f/10002') })
+  onPrompt(() => scene.put('/f/10300', 'prompt').then(() => 'y\n'))
+  pages.mockClear()
+  const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past}`)
+  expect(output).toContain('1 key to restore, 1 key to change, 1 key to delete.')
+  expect(output).toContain('Left 1 key that somebody changed in the meantime:\n  /f/10300\n')
+  expect([code, await scene.contents()]).toEqual([3, { ...before, '/f/10300': 'prompt' }])
+  expect(pages).not.toHaveBeenCalled()
+
+  // The history then has more changes than are worth reading, and the oldest must still be found.
+  await scene.put('/f/10003', 'changed')
+  for (let i = 0; i < 10; i++) await scene.put('/f/10300', String(i))
+  await mustSucceed(scene.run(`revert /f/ --prefix --rev ${past} --yes`))
+  expect(await scene.contents()).toEqual(before)
+})
+
 test('bounds its output, and escapes bytes that would control the terminal', async () => {
   const scene = await newScene()
   await scene.put('/f/\x1b[2J\n\u202e', '\x1b]0;x\x07\u009b\udcff')
@@ -392,6 +420,9 @@ describe.skipIf(isMissing(etcd))(suiteName('against etcd', etcd), () => {
     const past = await scene.deletedFolder(400, 'x'.repeat(5000), 3)
     expect((await scene.run(`revert /f/ --prefix --rev ${past} --yes`)).code).toBe(0)
     expect(await scene.count()).toBe(403)
+    const before = (await scene.put('/f/10000', 'changed')) - 1
+    const { output } = await scene.run(`revert /f/ --prefix --rev ${before} --yes`)
+    expect(output).toContain('Reverted 1 key.')
   })
 })
 
