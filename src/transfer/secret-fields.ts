@@ -28,7 +28,7 @@ export function secretFields(text: string): TextSpan[] {
   const spans: TextSpan[] = []
   for (const pattern of FIELD_STARTS) {
     let covered = 0
-    for (const { 0: opening, 1: name = '', index } of text.matchAll(pattern)) {
+    for (const { 0: opening, 1: name = '', index } of matchesOf(text, pattern)) {
       if (index < covered || !looksSecret(name)) continue
       const span = valueSpan(text, index, index + opening.length)
       if (!HARMLESS.test(text.slice(span.start, span.end).trim())) spans.push(span)
@@ -36,6 +36,11 @@ export function secretFields(text: string): TextSpan[] {
     }
   }
   return spans
+}
+
+/** Searches first, because `matchAll` copies its pattern, and most texts have no match. */
+export function matchesOf(text: string, pattern: RegExp): Iterable<RegExpExecArray> {
+  return text.search(pattern) === -1 ? [] : text.matchAll(pattern)
 }
 
 function valueSpan(text: string, fieldStart: number, start: number): TextSpan {

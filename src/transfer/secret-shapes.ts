@@ -4,7 +4,7 @@
  */
 
 import { fromText, type Bytes } from './byte-text.ts'
-import { secretFields, type TextSpan } from './secret-fields.ts'
+import { matchesOf, secretFields, type TextSpan } from './secret-fields.ts'
 import { MASK } from './secret-names.ts'
 
 /** The first group of each is the secret. */
@@ -25,6 +25,7 @@ const SHAPES = [
   // The tokens of well-known services announce themselves with a prefix.
   /(?<![\w-])((?:[sr]k_(?:live|test)_|whsec_|gh[opsur]_|github_pat_|glpat-|xox[abprs]-|AKIA|AIza)[\w-]{12,})/dg,
 ]
+const MASK_BYTES = fromText(MASK)
 
 export function containsSecret(value: string): boolean {
   return secretSpans(value).length > 0
@@ -47,14 +48,14 @@ export function maskSecrets(value: string, mask: string = MASK): string {
 }
 
 export function maskBytes(value: Bytes): Bytes {
-  return maskSecrets(value, fromText(MASK)) as Bytes
+  return maskSecrets(value, MASK_BYTES) as Bytes
 }
 
 /** Returns the places of the secrets, in order and without overlaps. */
 export function secretSpans(value: string): TextSpan[] {
   const found = secretFields(value)
   for (const shape of SHAPES) {
-    for (const { indices } of value.matchAll(shape)) {
+    for (const { indices } of matchesOf(value, shape)) {
       const [start, end] = indices?.[1] ?? [0, 0]
       if (start < end) found.push({ start, end })
     }
