@@ -22,7 +22,7 @@ export class ByteCount {
     this.#store = store
     this.#prefix = prefix
     this.#generation = store.generation
-    this.#walk = new SizeWalk(store, prefix, (_key, bytes) => (this.#bytes += bytes), batchSize)
+    this.#walk = new SizeWalk(store, prefix, (_key, bytes) => (this.#bytes += bytes), { batchSize })
   }
 
   /** Undefined until the walk is done. */

@@ -19,6 +19,10 @@ const SEPARATOR = 0x5f
 const TOMBSTONE_MARK = 0x74
 const TWO_32 = 2 ** 32
 
+export function isBefore(a: Revision, b: Revision): boolean {
+  return a.main < b.main || (a.main === b.main && a.sub < b.sub)
+}
+
 export function encodeRevision(revision: Revision, tombstone = false): Uint8Array {
   return encodeRevisionParts(revision.main, revision.sub, tombstone)
 }

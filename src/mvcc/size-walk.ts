@@ -1,6 +1,7 @@
 /**
  * Measures every stored version below a prefix, up to the revision at which the walk began, ordered
- * by key and then by age. The index has no sizes, so the walk reads each record. It skips the
+ * by key and then by age. The index has no sizes, so the walk reads each record whose size is
+ * not known. It skips the
  * versions that a compaction removes before it gets to them, so a caller that needs every key pins
  * that revision.
  */
@@ -10,11 +11,17 @@ import type { Key } from '../base/key.ts'
 import { countUpTo, entryAt, type KeyIndex } from './key-index.ts'
 import { encodeTombstone, type EncodedKeyValue } from './kv.ts'
 import { RecordReader } from './record-reader.ts'
-import { REVISION_BYTES, TOMBSTONE_BYTES, type Revision } from './revision.ts'
+import type { RecordSizes } from './record-sizes.ts'
+import { isBefore, REVISION_BYTES, TOMBSTONE_BYTES, type Revision } from './revision.ts'
 import type { Store } from './store.ts'
 
 /** `isCurrent` marks the version that was live when the walk began. */
 export type OnSize = (key: Key, bytes: number, isCurrent: boolean) => void
+
+interface WalkOptions {
+  readonly batchSize?: number | undefined
+  readonly known?: RecordSizes
+}
 
 interface Position {
   readonly key: Key
@@ -46,12 +53,19 @@ export class SizeWalk {
   readonly #end: Key | undefined
   readonly #onSize: OnSize
   readonly #batchSize: number
+  readonly #known: RecordSizes | undefined
   #batch: Version[] = []
   #at = 0
   /** The start of the next batch; undefined after the last. */
   #next: Position | undefined
 
-  constructor(store: Store, prefix: Key, onSize: OnSize, batchSize = BATCH) {
+  constructor(
+    store: Store,
+    prefix: Key,
+    onSize: OnSize,
+    { batchSize = BATCH, known }: WalkOptions = {},
+  ) {
+    this.#known = known
     this.revision = store.currentRevision
     this.records = new RecordReader(store, false)
     this.#store = store
@@ -90,13 +104,16 @@ export class SizeWalk {
     const { key, isTombstone, isCurrent } = version
     if (this.#isCompacted(version)) return true
     // A sweep may not have written its tombstones yet.
-    if (isTombstone) {
-      this.#onSize(key, tombstoneBytes(key), false)
-      return true
-    }
+    const bytes = isTombstone ? tombstoneBytes(key) : this.#putBytes(version)
+    if (bytes !== undefined) this.#onSize(key, bytes, isCurrent && !isTombstone)
+    return bytes !== undefined
+  }
+
+  #putBytes({ modRevision }: Version): number | undefined {
+    const known = this.#known?.get(modRevision)
+    if (known !== undefined) return known
     const record = this.records.read(this.#batch, this.#at, false)
-    if (record !== undefined) this.#onSize(key, putBytes(record), isCurrent)
-    return record !== undefined
+    return record && putBytes(record)
   }
 
   #isCompacted({ key, modRevision }: Position): boolean {
@@ -132,8 +149,4 @@ export class SizeWalk {
     }
     return undefined
   }
-}
-
-function isBefore(a: Revision, b: Revision): boolean {
-  return a.main === b.main ? a.sub < b.sub : a.main < b.main
 }

@@ -135,6 +135,7 @@ export class ClientServices {
     })
     this.usage = new UsageService({
       applier,
+      state: parts.state,
       quotas,
       access,
       readIndex,

@@ -5,7 +5,7 @@ import type { Key } from '../../../base/key.ts'
 import type { Clock } from '../../../base/ports.ts'
 import type { FolderSizes } from '../../../codec/generated/usagepb.ts'
 import { countUpTo } from '../../../mvcc/key-index.ts'
-import { SizeWalk } from '../../../mvcc/size-walk.ts'
+import { SizeWalk, type OnSize } from '../../../mvcc/size-walk.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import type { ClientCall } from '../../caller.ts'
 import { etcdError } from '../../errors.ts'
@@ -13,10 +13,12 @@ import type { SlicedReads, Yield } from '../../reads/sliced-reads.ts'
 import { Slots } from '../../reads/slots.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import { LargestEntries } from './largest-entries.ts'
+import { SizeScan, type ScannedState } from './size-scan.ts'
 import { sliceTimer } from './slice-timer.ts'
 
 export interface FolderMeterParts {
   readonly applier: { readonly store: Store }
+  readonly state: ScannedState
   readonly access: Pick<KeyAccess, 'readableKeys'>
   readonly reads: SlicedReads
   readonly clock: Clock
@@ -53,7 +55,7 @@ export class FolderMeter {
           // A snapshot must not wait for a walk of the whole store.
           if (!reads.isOpen) throw etcdError('leader-changed')
         }
-        return this.#walk(prefix, kept, pause, onProgress)
+        return this.#walk(prefix, kept, call, pause, onProgress)
       }),
     )
   }
@@ -61,30 +63,37 @@ export class FolderMeter {
   async #walk(
     prefix: Key,
     limit: number,
+    call: ClientCall,
     pause: Yield,
     onProgress?: OnProgress,
   ): Promise<FolderSizes> {
-    const {
-      applier: { store },
-      clock,
-    } = this.#parts
-    const total = onProgress === undefined ? 0 : await countVersions(store, prefix, pause)
+    const { applier, state, clock } = this.#parts
+    const { store } = applier
+    const total = await countVersions(store, prefix, pause)
+    const scan = new SizeScan(state, total, call.account)
     const entries = new LargestEntries(prefix, limit)
     let done = 0
-    const walk = new SizeWalk(store, prefix, (key, bytes, isCurrent) => {
+    const onSize: OnSize = (key, bytes, isCurrent) => {
       entries.add(key, bytes, isCurrent)
       done++
-    })
+    }
+    const endSlice: Yield = (records) => {
+      // A version that was scanned is half done.
+      onProgress?.(Math.max(done, Math.floor((done + scan.sizes.count) / 2)), total)
+      return pause(records)
+    }
+    const walk = new SizeWalk(store, prefix, onSize, { known: scan.sizes })
     // Without the pin, a compaction could hide a key that is rewritten during the walk.
     const pin = store.pin(walk.revision)
     try {
+      await scan.read(prefix, endSlice)
       while (!walk.isDone) {
         walk.step(sliceTimer(clock))
-        onProgress?.(done, total)
-        await pause(walk.records)
+        await endSlice(walk.records)
       }
     } finally {
       pin.release()
+      scan.release()
     }
     return { revision: walk.revision, ...entries.finish() }
   }

@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { ALL_PERMISSIONS } from '../../../../src/auth/key-permissions.ts'
 import { Store } from '../../../../src/mvcc/store.ts'
 import { SERVER } from '../../../../src/server/caller.ts'
@@ -11,13 +11,23 @@ import { MemoryBackend } from '../../../support/storage/memory-backend.ts'
 import { bytes, k } from '../../support/requests.ts'
 
 /** Ten keys, on a clock that ends each slice after one record. */
-function setUp(backend = new MemoryBackend()) {
+function setUp(backend = new MemoryBackend(), stepMs = 1) {
   let nowMs = 0
-  const clock = { nowMs: () => nowMs++ }
+  const clock = { nowMs: () => (nowMs += stepMs) }
   const store = new Store(backend)
   const reads = new SlicedReads(clock)
   const access = { readableKeys: () => ALL_PERMISSIONS.readable }
-  const meter = new FolderMeter({ applier: { store }, access, reads, clock })
+  const state = {
+    get recordsInUse() {
+      return backend.size
+    },
+    bytesInUse: 0,
+    exportRecords: vi.fn(async (capture) => ({
+      records: Object.assign(backend.readAll(), { close: async () => undefined }),
+      captured: capture(),
+    })),
+  }
+  const meter = new FolderMeter({ applier: { store }, state, access, reads, clock })
   const write = (): void => {
     const transaction = store.beginWrite()
     for (let i = 0; i < 10; i++) transaction.put(k(`k${i}`), bytes('v'), 0n)
@@ -27,7 +37,7 @@ function setUp(backend = new MemoryBackend()) {
   const call = { ...CONTEXT, identity: SERVER.identity }
   const measure = (onProgress?: (done: number, total: number) => void) =>
     meter.measure(k(''), 0, call, onProgress)
-  return { store, reads, call, write, measure }
+  return { store, state, meter, reads, call, write, measure }
 }
 
 test('reports its progress, and the sizes at its start despite writes and compactions', async () => {
@@ -51,6 +61,35 @@ test('prefetches its records from a slow disk', async () => {
   const { measure } = setUp(Object.assign(new MemoryBackend(), { isDiskSlow: true, prefetch }))
   expect(await measure()).toEqual(await setUp().measure())
   expect(prefetched).toBe(10)
+})
+
+test('a large folder is measured in one pass, as far as its caller has room', async () => {
+  const backend = new MemoryBackend()
+  const { store, state, meter, call } = setUp(backend, 0)
+  const transaction = store.beginWrite()
+  for (let i = 0; i < 20_000; i++)
+    transaction.put(k(`f/${i % 7}/${i}`), bytes('v'.repeat(i % 9)), 0n)
+  transaction.deleteRange({ type: 'point', key: k('f/0/0') })
+  transaction.end()
+  const get = vi.spyOn(backend, 'get')
+  const measure = async (prefix: string, roomBytes: number) => {
+    let held = 0
+    const adjust = (_charge: string, bytes: number): void => void (held += bytes)
+    const account = { adjust, hasRoom: () => held < roomBytes } as never
+    get.mockClear()
+    const sizes = await meter.measure(k(prefix), 0, { ...call, account })
+    expect(held).toBe(0)
+    return { sizes, reads: get.mock.calls.length }
+  }
+  const whole = await measure('f/', Infinity)
+  expect(whole).toMatchObject({ reads: 0, sizes: { keyCount: 19_999, entryCount: 7 } })
+  expect(await measure('f/', 0)).toEqual({ ...whole, reads: 20_000 })
+
+  state.exportRecords.mockClear()
+  await measure('f/1/', Infinity)
+  state.bytesInUse = 1e9
+  expect(await measure('f/', Infinity)).toEqual({ ...whole, reads: 20_000 })
+  expect(state.exportRecords).not.toHaveBeenCalled()
 })
 
 test('runs two measurements at a time', async () => {
