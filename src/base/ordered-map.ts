@@ -49,7 +49,14 @@ import {
   WASTEFUL_KEY_BYTES,
 } from './tree-nodes.ts'
 import { childAt, sweepNode, sweepNodeKeys } from './tree-sweeps.ts'
-import { countNode, keysOfNode, walkChanged, walkNewest, walkNode } from './tree-walks.ts'
+import {
+  changedSizeOf,
+  countNode,
+  keysOfNode,
+  walkChanged,
+  walkNewest,
+  walkNode,
+} from './tree-walks.ts'
 
 /** A node with fewer keys than this tries to merge with a neighbor. */
 const NODE_KEYS_MIN = 16
@@ -278,6 +285,11 @@ export class OrderedMap<V> {
     visit: (key: Key, value: V) => boolean,
   ): void {
     walkChanged(this.#root, start, end, after, visit, this.#measure)
+  }
+
+  /** Returns the number of keys in the leaves that `ascendChanged` would enter. */
+  changedSize(start: Key, end: Key | undefined, after: number): number {
+    return changedSizeOf(this.#root, start, end, after)
   }
 
   /** Returns the keys of all live values in order, four times as fast as visiting each. */

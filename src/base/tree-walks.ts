@@ -107,6 +107,25 @@ export function walkChanged<V>(
   return true
 }
 
+/** Ignores pending sweeps, because applying them would cost more than the estimate is worth. */
+export function changedSizeOf<V>(
+  node: Node<V>,
+  start: Key | undefined,
+  end: Key | undefined,
+  after: number,
+): number {
+  if (!(node instanceof Branch)) return node.values.length
+  const first = start === undefined ? 0 : childSlot(node.keys, start)
+  const last = end === undefined ? node.children.length - 1 : childSlot(node.keys, end)
+  let size = 0
+  for (let i = first; i <= last; i++) {
+    if (node.newest[i]! <= after) continue
+    const from = i === first ? start : undefined
+    size += changedSizeOf(node.children[i]!, from, i === last ? end : undefined, after)
+  }
+  return size
+}
+
 export function walkNewest<V>(
   node: Node<V>,
   start: Key | undefined,

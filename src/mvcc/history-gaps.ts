@@ -7,7 +7,7 @@ import { assert } from '../base/assert.ts'
 import { withDamageAdvice } from '../base/damage.ts'
 import { EMPTY_KEY } from '../base/key.ts'
 import { countUpTo, entryAt } from './key-index.ts'
-import type { Revision } from './revision.ts'
+import { isBefore, type Revision } from './revision.ts'
 import type { TreeIndex } from './tree-index.ts'
 
 export class HistoryGaps {
@@ -44,8 +44,4 @@ export class HistoryGaps {
       return true
     })
   }
-}
-
-function isBefore(a: Revision, b: Revision): boolean {
-  return a.main < b.main || (a.main === b.main && a.sub < b.sub)
 }

@@ -4,6 +4,7 @@ import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import { isMarkerKey } from '../base/marker-keys.ts'
 import { entriesOf, newestMain, type KeyEntry, type KeyIndex } from './key-index.ts'
+import { isBefore } from './revision.ts'
 import type { TreeIndex } from './tree-index.ts'
 
 /** A put, or a deletion if `version` is 0. */
@@ -66,12 +67,8 @@ function insert(changes: PastChange[], change: PastChange): void {
   while (low < high) {
     const middle = (low + high) >>> 1
     const other = changes[middle]
-    if (other !== undefined && isNewer(other, change)) low = middle + 1
+    if (other !== undefined && isBefore(change, other)) low = middle + 1
     else high = middle
   }
   changes.splice(low, 0, change)
-}
-
-function isNewer(a: KeyEntry, b: KeyEntry): boolean {
-  return a.main > b.main || (a.main === b.main && a.sub > b.sub)
 }

@@ -34,11 +34,9 @@ export async function pastChanges(
     after = (found[query.max - 1]?.main ?? after + 1) - 1
   }
   const visit = (key: Key, entries: KeyIndex): number => {
-    const count = found.length
-    collect(found, key, entries, query, after)
-    const work = 1 + found.length - count
-    if (found.length >= 2 * query.max) trim()
-    return work
+    const changes = changesOfKey(key, entries, query, after)
+    if (found.push(...changes) >= 2 * query.max) trim()
+    return 1 + changes.length
   }
   await visitChanged(index, query.range, () => after, visit, onSlice)
   trim()
@@ -77,21 +75,21 @@ export function firstReadable(entries: KeyIndex, compacted: number): number {
   return count === 0 || entryAt(entries, count - 1).version === 0 ? count : count - 1
 }
 
-/** Adds up to `max` changes of one key to `found`. */
-function collect(
-  found: PastChange[],
+/** Returns up to `max` changes of one key, newest first. */
+export function changesOfKey(
   key: Key,
   entries: KeyIndex,
-  { before, max, compacted }: ChangeQuery,
+  { before, max, compacted }: Pick<ChangeQuery, 'before' | 'max' | 'compacted'>,
   after: number,
-): void {
+): PastChange[] {
   const readable = firstReadable(entries, compacted)
   const first = Math.max(readable, countUpTo(entries, after))
-  const full = found.length + max
-  for (let at = countUpTo(entries, before.main) - 1; at >= first && found.length < full; at--) {
+  const found: PastChange[] = []
+  for (let at = countUpTo(entries, before.main) - 1; at >= first && found.length < max; at--) {
     const { main, sub, version, created } = entryAt(entries, at)
     if (main === before.main && sub >= before.sub) continue
     const previous = version !== 1 && at > readable ? entryAt(entries, at - 1) : undefined
     found.push({ main, sub, version, created, key, previous })
   }
+  return found
 }

@@ -316,9 +316,21 @@ export class Store {
   ): AsyncGenerator<readonly HistoricChange[]> {
     this.#checkNotCompacted(first)
     this.writeSweeps()
-    const start = { main: first, sub: firstSub }
+    return this.storedHistory({ main: first, sub: firstSub }, last, grownBytes)
+  }
+
+  /**
+   * Like `history`, but no sweep may be pending, and `start` may be compacted. It then yields the
+   * records that are still stored.
+   */
+  storedHistory(
+    start: Revision,
+    last: number,
+    grownBytes?: number,
+  ): AsyncGenerator<readonly HistoricChange[]> {
     const whole = Math.max(this.#compactedRevision, EMPTY.revision)
-    const gaps = new HistoryGaps(this.#index, first > whole ? start : { main: whole + 1, sub: 0 })
+    const first = start.main > whole ? start : { main: whole + 1, sub: 0 }
+    const gaps = new HistoryGaps(this.#index, first)
     return historyOf(this.#backend, start, last, gaps, this.#generationCheck(), grownBytes)
   }
 

@@ -239,6 +239,11 @@ export class TreeIndex {
     if (end === undefined || start < end) this.#keys.ascendChanged(start, end, after, visit)
   }
 
+  /** Estimates the number of keys that `ascendChanged` looks at. */
+  changedSize(start: Key, end: Key | undefined, after: number): number {
+    return this.#keys.changedSize(start, end, after)
+  }
+
   /** Every key with its entries, in key order. For checks and tests. */
   dump(): { key: Key; entries: KeyEntry[] }[] {
     const keys: { key: Key; entries: KeyEntry[] }[] = []

@@ -2,10 +2,9 @@
 
 import { keyRange } from '../../../base/key-range.ts'
 import * as pb from '../../../codec/generated/historypb.ts'
-import { leaseOf, valueOf } from '../../../mvcc/kv.ts'
+import { leaseOf, valueOf, type EncodedKeyValue } from '../../../mvcc/kv.ts'
 import { pastChanges } from '../../../mvcc/past-changes.ts'
-import type { Revision } from '../../../mvcc/revision.ts'
-import type { PastChange } from '../../../mvcc/store.ts'
+import { scannedChanges, type ScannedChange } from '../../../mvcc/scanned-changes.ts'
 import type { Applier } from '../../apply/applier.ts'
 import { stampFieldsOf, wireStampOf } from '../../apply/wire-stamps.ts'
 import type { ClientCall } from '../../caller.ts'
@@ -104,19 +103,20 @@ export class HistoryService {
         ? { main: beforeRevision, sub: beforeSubRevision }
         : { main: revision, sub: Infinity }
     const query = { range: keyRange(key, rangeEnd), after, before, max: limit + 1, compacted }
-    const found = await pastChanges(store.index, query, yieldTurn)
+    const scanned = await scannedChanges(store, { ...query, maxBytes: PAGE_BYTES }, yieldTurn)
+    const found = scanned?.changes ?? (await pastChanges(store.index, query, yieldTurn))
     const valueBytes = request.maxValueBytes > 0 ? request.maxValueBytes : Infinity
     const changes = await this.#describeAll(found.slice(0, limit), valueBytes, yieldTurn)
     return {
       header: this.#ports.headers.at(revision),
       changes,
-      more: found.length > changes.length,
+      more: scanned?.isCut === true || found.length > changes.length,
       compactRevision: Math.max(0, compacted),
     }
   }
 
   async #describeAll(
-    found: readonly PastChange[],
+    found: readonly ScannedChange[],
     valueBytes: number,
     yieldTurn: Yield,
   ): Promise<pb.ChangeInput[]> {
@@ -124,8 +124,8 @@ export class HistoryService {
     let pageBytes = 0
     let readBytes = 0
     let yieldedBytes = 0
-    const valueAt = (revision: Revision): pb.Value => {
-      const record = this.#ports.applier.store.recordOnce(revision)
+    const { store } = this.#ports.applier
+    const valueIn = (record: EncodedKeyValue): pb.Value => {
       const whole = valueOf(record)
       // Copy a part, which would otherwise keep the whole record in memory.
       const data = whole.length > valueBytes ? new Uint8Array(whole.subarray(0, valueBytes)) : whole
@@ -143,8 +143,8 @@ export class HistoryService {
         revision: main,
         subRevision: sub,
         version,
-        value: version === 0 ? undefined : valueAt(change),
-        previous: previous && valueAt(previous),
+        value: version === 0 ? undefined : valueIn(change.record ?? store.recordOnce(change)),
+        previous: previous && valueIn(store.recordOnce(previous)),
         ...stamp,
       })
       if (readBytes - yieldedBytes < SLICE_BYTES && changes.length % SLICE_CHANGES !== 0) continue
