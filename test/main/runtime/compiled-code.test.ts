@@ -117,3 +117,13 @@ test("code is not cached after V8's flags have changed, because no start could u
   setFlagsFromString('--heap-growing-percent=0')
   expect(readdirSync(folder)).not.toContain('.cache')
 })
+
+test('programs with different V8 flags keep an entry each', () => {
+  const runCommand = (): void =>
+    loadCompiled(pathToFileURL(join(folder, 'third.js')))?.saveAfterCommand()
+  runCommand()
+  setFlagsFromString('--heap-growing-percent=300')
+  runCommand()
+  setFlagsFromString('--heap-growing-percent=0')
+  expect(kept()).toHaveLength(2)
+})
