@@ -20,7 +20,8 @@ import { textOfFile } from './file-text.ts'
 import { readJson } from './json-format.ts'
 import { readProperties, writeProperties } from './properties-format.ts'
 import { EMPTY_MAP, nestedJson } from './value-tree.ts'
-import { readYaml, writeYaml } from './yaml-format.ts'
+import { readYaml } from './yaml-format.ts'
+import { writeYaml } from './yaml-writer.ts'
 
 const FORMATS = {
   yaml: { name: /\.ya?ml$/i, read: readYaml, write: writeYaml },
@@ -84,9 +85,8 @@ export interface PlacedKeys {
  */
 export function placeKeys(file: FileKeys, folder: Bytes, source?: Bytes): PlacedKeys {
   const prefix = source ?? (file.isAbsolute ? folder : '')
-  const hasSlash = [...file.leased, ...file.entries.map(({ key }) => key)].some(
-    (key) => key[0] === '/',
-  )
+  const hasSlash =
+    file.leased.some((key) => key[0] === '/') || file.entries.some(({ key }) => key[0] === '/')
   const start = hasSlash ? prefix : prefix.replace(/^\//, '')
   const place = (key: Bytes): Bytes => (folder + key.slice(start.length)) as Bytes
   const entries: FileEntry[] = []

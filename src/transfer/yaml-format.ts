@@ -1,7 +1,6 @@
-/** YAML. It holds any key and value: those that are not UTF-8 get the tag `!!binary`. */
+/** Reads YAML. It holds any key and value: those that are not UTF-8 get the tag `!!binary`. */
 
 import * as yaml from 'js-yaml'
-import { toArray, toText, type Bytes } from './byte-text.ts'
 import {
   binaryOf,
   BYTES_MAX,
@@ -9,25 +8,14 @@ import {
   DEPTH_MAX,
   FileError,
   tooLarge,
-  type FileEntry,
   type FileKeys,
   type FileReadOptions,
-  type FileWriteOptions,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
-import { IN_NAME, IN_YAML, ODD_SPACE, refuseOddSpace, withOddSpaceHint } from './odd-spaces.ts'
+import { IN_YAML, ODD_SPACE, refuseOddSpace, withOddSpaceHint } from './odd-spaces.ts'
 import { refusePlaceholder } from './placeholders.ts'
 import { checkDocumentCount, isCondition, mergeProfiles, soleDocument } from './spring-profiles.ts'
-import {
-  EMPTY_MAP,
-  keysOfTree,
-  nested,
-  NODES_MAX,
-  TreeBuilder,
-  TreeWalk,
-  type Nested,
-  type Tree,
-} from './value-tree.ts'
+import { keysOfTree, NODES_MAX, TreeBuilder, TreeWalk, type Tree } from './value-tree.ts'
 import { withLenientBrackets } from './yaml-brackets.ts'
 
 const { EVENT_ID } = yaml
@@ -37,7 +25,6 @@ const BEFORE_COLON = /[ \t]*:/y
 /** A name could stand in these two places. */
 const LINE_START = /(?<=^[ \t]*)/my
 const ITEM_START = /(?<=(?:^|[[{,])[ \t-]*)/my
-const SCHEMA = yaml.FAILSAFE_SCHEMA.withTags(yaml.realMapTag, yaml.binaryTag, yaml.mergeTag)
 
 export function readYaml(text: string, { profiles }: FileReadOptions): FileKeys {
   const roots = treesOf(text).filter((root) => root.type !== 'scalar' || root.value !== '')
@@ -65,46 +52,12 @@ function documentsOf(roots: readonly Tree[]): FileKeys[] {
   })
 }
 
-export function writeYaml(
-  entries: readonly FileEntry[],
-  { isVerbatim }: FileWriteOptions = {},
-): string {
-  const dumpable = (node: Bytes | Nested): unknown =>
-    typeof node === 'string'
-      ? (toText(node) ?? toArray(node))
-      : new Map(
-          [...node].map(([name, value]) => [
-            dumpable(name),
-            dumpable(value === EMPTY_MAP && !isVerbatim ? new Map() : value),
-          ]),
-        )
-  const options = { schema: SCHEMA, lineWidth: -1, noRefs: true, transform: quoteOddNames }
-  try {
-    return yaml.dump(dumpable(nested(entries, isVerbatim)), {
-      ...options,
-      maxOutputLength: BYTES_MAX,
-    })
-  } catch (error) {
-    const isLong = error instanceof yaml.YAMLException && error.reason.includes('maxOutputLength')
-    throw isLong ? tooLarge() : error
-  }
-}
-
-function quoteOddNames(documents: yaml.Document[]): void {
-  yaml.visit(documents, (node) => {
-    for (const { key } of node.kind === 'mapping' ? node.items : []) {
-      if (key.kind === 'scalar' && IN_NAME.test(key.value))
-        key.style = yaml.SCALAR_STYLE.DOUBLE_QUOTED
-    }
-  })
-}
-
 function treesOf(source: string): readonly Tree[] {
   const { text, events } = eventsOf(source)
   const builder = new TreeBuilder()
   const anchors = new Map<string, Tree>()
   const lineAt = lineFinder(text)
-  for (const event of events) {
+  for (const event of consumed(events)) {
     if (event.type === EVENT_ID.POP) builder.close()
     if (event.type === EVENT_ID.POP || event.type === EVENT_ID.DOCUMENT) continue
     const anchor = text.slice(event.anchorStart, event.anchorEnd)
@@ -139,6 +92,12 @@ function treesOf(source: string): readonly Tree[] {
   return builder.roots
 }
 
+/** Drops each event once it is read, because they take as much memory as the tree. */
+function* consumed(events: yaml.Event[]): Generator<yaml.Event, void> {
+  events.reverse()
+  for (let event = events.pop(); event !== undefined; event = events.pop()) yield event
+}
+
 function placeOf(text: string, start: number, end: number): keyof typeof IN_YAML {
   BEFORE_COLON.lastIndex = end
   LINE_START.lastIndex = ITEM_START.lastIndex = start
@@ -148,7 +107,7 @@ function placeOf(text: string, start: number, end: number): keyof typeof IN_YAML
 }
 
 /** The events' offsets refer to the returned text. */
-function eventsOf(source: string): { text: string; events: readonly yaml.Event[] } {
+function eventsOf(source: string): { text: string; events: yaml.Event[] } {
   try {
     return withLenientBrackets(source, (text) => ({
       text,

@@ -15,6 +15,7 @@ import {
   type FileFormat,
 } from '../../src/transfer/formats.ts'
 import { looksSecret } from '../../src/transfer/secret-names.ts'
+import { writeYaml } from '../../src/transfer/yaml-writer.ts'
 
 const textsOf = (entries: readonly FileEntry[]): Record<string, string | undefined> =>
   Object.fromEntries(entries.map(({ key, value }) => [toText(key), toText(value)]))
@@ -62,6 +63,22 @@ describe('near the limit of 64 MiB', () => {
   test('the YAML parser stops at too many parts, before it reaches the end', () => {
     expect(() => read('yaml', `a: [${'1,'.repeat(17_000_000)}`)).toThrow('a million keys')
   })
+})
+
+test('YAML that is written in parts has the same keys as in one piece', () => {
+  const names = fc.array(fc.oneof(anyBytes, fc.constantFrom('a', 'b', 'n'.repeat(1100))), {
+    maxLength: 4,
+  })
+  const keys = names.map((path) => path.join('/') as Bytes)
+  const law = fc.property(
+    folders(keys, fc.oneof(anyBytes, fc.constantFrom('a\n\n', ' a\n\nb', '{}').map(fromText))),
+    fc.integer({ min: 1, max: 3 }),
+    (entries, size) => {
+      const keysOf = (file: string) => readKeys(Buffer.from(file), 'yaml').entries
+      expect(keysOf(writeYaml(entries, {}, size))).toEqual(keysOf(writeYaml(entries)))
+    },
+  )
+  fc.assert(law, { numRuns: 500 })
 })
 
 describe('an export reads back as the same keys', () => {

@@ -19,6 +19,7 @@ import { warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { keyOfText } from '../raw-text.ts'
 import { keyText, listLines } from '../revert/revert-text.ts'
+import { limitHeapGrowth } from './heap-growth.ts'
 import { readLocal, type SourceFormat } from './local-files.ts'
 
 export interface KeySourceFlags extends Pick<FileReadOptions, 'lockKeys'> {
@@ -47,6 +48,7 @@ export async function readFolders(
     const range = rangeOf([folder], { prefix: true })
     const { header, count } = await remote.range({ ...range, revision, countOnly: true })
     revision ||= header?.revision ?? 0
+    limitHeapGrowth({ keys: count })
     const { length } = keyOfText(folder)
     const keys = new FileKeys()
     await new Progress().during(async (progress) => {

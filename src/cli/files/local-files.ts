@@ -28,6 +28,7 @@ import {
 import { formatOfName, readKeys, type FileFormat } from '../../transfer/formats.ts'
 import { warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
+import { limitHeapGrowth } from './heap-growth.ts'
 
 type LocalFormat = FileFormat | 'dir'
 /** The last two are JSON lists of keys, with values in base64 and as text. */
@@ -61,7 +62,8 @@ export async function readLocal(
     if ((bytes += chunk.length) > BYTES_MAX) throw tooLarge()
     chunks.push(chunk)
   }
-  const file = Buffer.concat(chunks)
+  limitHeapGrowth({ bytes })
+  const file = Buffer.concat(chunks.splice(0))
   const needsList = chosen === 'consul' || chosen === 'key-list'
   // A format that the user names is never questioned.
   const listValues = format && (format === 'consul' ? 'base64' : 'text')
