@@ -123,7 +123,10 @@ function clockMs(text: string, mayBeBasic: boolean): number | undefined {
 
 function zoneOf(text: string | undefined): TimeZone | undefined {
   if (text === undefined)
-    return localZone() ?? askForZone('TZ or /etc/localtime names no known zone')
+    return (
+      localZone() ??
+      askForZone('The local zone is unknown unless TZ has its name, such as Asia/Tokyo')
+    )
   if (text.includes('/')) return namedZone(text)
   if (!/^[+-]/.test(text)) return () => 0
   const size = clockMs(text.slice(1).replace(':', '').padEnd(4, '0'), true)

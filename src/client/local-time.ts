@@ -6,15 +6,19 @@ const AGE_UNITS = Object.entries({ d: 86_400, h: 3600, m: 60, s: 1 })
 
 let known: { readonly tz: string | undefined; readonly zone: TimeZone | undefined } | undefined
 
-/** Returns undefined if the system's setting is not a zone. */
+/** Returns undefined if the system's setting is not a zone that Node knows. */
 export function localZone(): TimeZone | undefined {
   const tz = process.env['TZ']
   if (known === undefined || known.tz !== tz) known = { tz, zone: systemZone(tz) }
   return known.zone
 }
 
-/** `2025-03-01 09:41:30`. Like `date`, it uses UTC if the zone is unknown. */
+/** `2025-03-01 09:41:30`. If the zone is unknown, the time is in UTC and ends in `Z`. */
 export function localTime(timeMs: number): string {
+  return clockReading(timeMs) + (localZone() === undefined ? 'Z' : '')
+}
+
+function clockReading(timeMs: number): string {
   if (Number.isNaN(new Date(timeMs).getTime())) return `${timeMs} ms`
   const shifted = new Date(timeMs + (localZone()?.(timeMs) ?? 0))
   return shifted.toJSON()?.slice(0, -5).replace('T', ' ') ?? `${timeMs} ms`
@@ -25,7 +29,7 @@ export function instantText(timeMs: number, nowMs: number): string {
   const offsetMs = localZone()?.(timeMs) ?? 0
   const offset = `${offsetMs < 0 ? '-' : '+'}${new Date(Math.abs(offsetMs)).toJSON().slice(11, 16)}`
   const age = ageText(Math.abs(nowMs - timeMs))
-  return `${localTime(timeMs)} ${offset} (${timeMs > nowMs ? `in ${age}` : `${age} ago`})`
+  return `${clockReading(timeMs)} ${offset} (${timeMs > nowMs ? `in ${age}` : `${age} ago`})`
 }
 
 /** Uses the two largest units: `2d3h`, `10m`, `0s`. */

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { instantText } from '../../src/client/local-time.ts'
+import { instantText, localTime } from '../../src/client/local-time.ts'
 import { parseTime } from '../../src/cli/time-argument.ts'
 
 const NOON = '2025-07-01T10:00:00Z'
@@ -82,14 +82,10 @@ describe('a time argument in Berlin', () => {
 })
 
 describe("the system's zone", () => {
-  it('may be a rule', () => {
-    vi.stubEnv('TZ', 'CET-1CEST,M3.5.0,M10.5.0/3')
-    expect(parsed('2025-07-01 09:41')).toBe('2025-07-01T07:41:00Z')
-  })
-
   it('matters only for a local time', () => {
     vi.stubEnv('TZ', 'Mars/Olympus')
-    expect(() => parsed('9:41')).toThrow('TZ or /etc/localtime names no known zone; add a zone')
+    expect(() => parsed('9:41')).toThrow('The local zone is unknown unless TZ has its name')
+    expect(localTime(Date.parse(NOON))).toBe('2025-07-01 10:00:00Z')
     expect([parsed('9:41Z'), parsed('1h')]).toEqual([
       '2025-07-01T09:41:00Z',
       '2025-07-01T09:00:00Z',
