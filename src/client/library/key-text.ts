@@ -5,11 +5,13 @@
 
 import { isUtf8 } from 'node:buffer'
 import { isUint8Array } from 'node:util/types'
-import { keyFromBytes, keyFromText, type Key } from '../../base/key.ts'
+import { keyFromBytes, type Key } from '../../base/key.ts'
 import type { AnyKey } from '../cluster-address.ts'
 
 const ESCAPE = 0xdc00
-const LONE_SURROGATE = /\p{Surrogate}/u
+const ESCAPED_BYTE = /([\udc80-\udcff])/u
+/** Any other lone surrogate. UTF-8 would turn it into U+FFFD, and so merge different keys. */
+const HALF_CHARACTER = /[\ud800-\udc7f\udd00-\udfff]/u
 /** Matches the bytes that have the shape of one character, or else one byte. */
 const SEQUENCE =
   /[\xc0-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf7][\x80-\xbf]{3}|[\x80-\xff]/g
@@ -18,17 +20,17 @@ export function keyOf(given: AnyKey, subject = 'a key'): Key {
   if (isUint8Array(given)) return keyFromBytes(given)
   if (typeof given !== 'string')
     throw new TypeError(`${subject} must be a string or a Uint8Array, not ${typeof given}`)
-  if (!LONE_SURROGATE.test(given)) return keyFromText(given)
-  return Array.from(given, bytesOfCharacter).join('') as Key
+  const [half] = HALF_CHARACTER.exec(given) ?? []
+  if (half) throw new TypeError(`a key contains half a character, ${JSON.stringify(half)}`)
+  return keyFromBytes(bytesOfText(given))
 }
 
-function bytesOfCharacter(character: string): string {
-  const byte = character.charCodeAt(0) - ESCAPE
-  if (byte >= 0x80 && byte <= 0xff) return String.fromCharCode(byte)
-  // UTF-8 would turn every such half into U+FFFD, and so merge different keys.
-  if (LONE_SURROGATE.test(character))
-    throw new TypeError(`a key contains half a character, ${JSON.stringify(character)}`)
-  return keyFromText(character)
+export function bytesOfText(text: string): Buffer {
+  if (!ESCAPED_BYTE.test(text)) return Buffer.from(text)
+  const parts = text.split(ESCAPED_BYTE).map((part, index) => {
+    return index % 2 === 0 ? Buffer.from(part) : Buffer.of(part.charCodeAt(0) - ESCAPE)
+  })
+  return Buffer.concat(parts)
 }
 
 export function decodeKey(key: Key): string {
