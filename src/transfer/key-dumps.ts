@@ -2,7 +2,9 @@
  * Reads the JSON that other tools write. Each lists keys by their full names:
  *
  *     etcdctl get -w json     { "header": {…}, "kvs": [{ "key": BASE64, "value": BASE64 }] }
+ *     POST /v3/kv/range       the same, with numbers in quotes
  *     consul kv export        [{ "key": TEXT, "flags": 0, "value": BASE64 }]
+ *     GET /v1/kv/?recurse     [{ "Key": TEXT, "Flags": 0, "Value": BASE64 or null }]
  *     the console             [{ "key": TEXT, "leased": false, "value": TEXT }], or with "base64"
  */
 
@@ -11,6 +13,11 @@ import { binaryOf, FileError, FileKeys, type FileEntry, type FileReadOptions } f
 import { TreeWalk, type Tree } from './value-tree.ts'
 
 type Fields = (name: string) => Tree | undefined
+
+type ConsulNames = Readonly<Record<'key' | 'value' | 'flags', string>>
+
+const CONSUL_EXPORT: ConsulNames = { key: 'key', value: 'value', flags: 'flags' }
+const CONSUL_API: ConsulNames = { key: 'Key', value: 'Value', flags: 'Flags' }
 
 interface ListedKey extends FileEntry {
   /** Whether the key belongs to a lock. */
@@ -50,11 +57,13 @@ export function keysOfDump(root: Tree, options: FileReadOptions): FileKeys | und
   }
   const response = fieldsOf(root)
   const header = fieldsOf(response('header'))
-  if (!isLiteral(header('revision')) || header('cluster_id') === undefined) return undefined
+  const records = response('kvs')
+  // An export of keys with these names has only strings.
+  const isResponse = isLiteral(header('revision')) || records?.type === 'list'
+  if (!isResponse || header('cluster_id') === undefined) return undefined
   if (response('more') !== undefined) {
     throw new FileError('this response has only some of the keys; get them without --limit')
   }
-  const records = response('kvs')
   for (const record of records?.type === 'list' ? records.items : []) {
     const field = fieldsOf(record)
     const { line } = record
@@ -68,7 +77,7 @@ export function keysOfDump(root: Tree, options: FileReadOptions): FileKeys | und
 /** Throws if the items without `flags` may be Consul's all the same. */
 function checkNotEncoded(items: readonly Tree[]): void {
   if (items.some((item) => fieldsOf(item)('base64'))) return
-  const unmarked = items.filter((item) => fieldsOf(item)('flags') === undefined)
+  const unmarked = items.filter((item) => consulNames(fieldsOf(item)) === undefined)
   const values = unmarked.map((item) => stringOf(fieldsOf(item), 'value', item.line))
   const areValid = values.every((value) => value.length % 4 === 0 && BASE64.test(value))
   if (!areValid || !values.some(looksEncoded)) return
@@ -86,19 +95,31 @@ function looksEncoded(base64: string): boolean {
 
 function addListed(keys: FileKeys, item: Tree, { listValues, lockKeys }: FileReadOptions): void {
   const field = fieldsOf(item)
-  const isConsul = listValues === 'base64' || field('flags') !== undefined
-  const { key, value, lock } = (isConsul ? consulItem : consoleItem)(field, item.line)
+  const names = consulNames(field) ?? (listValues === 'base64' ? CONSUL_EXPORT : undefined)
+  const { key, value, lock } = names
+    ? consulItem(field, item.line, names)
+    : consoleItem(field, item.line)
   // Consul's UI stores an empty key for each folder.
-  if (isConsul && value === '' && key.endsWith('/')) return
+  if (names && value === '' && key.endsWith('/')) return
   if (lock === 'no' || lockKeys === 'write') return keys.add(key, value, item.line)
   keys.leased.push(key)
   if (lock === 'maybe' && lockKeys === undefined) keys.doubtful.push(key)
 }
 
-function consulItem(field: Fields, line: number): ListedKey {
-  const key = stringOf(field, 'key', line)
-  const value = binaryOf(stringOf(field, 'value', line), line)
-  const flags = field('flags')
+function consulNames(field: Fields): ConsulNames | undefined {
+  return [CONSUL_EXPORT, CONSUL_API].find(({ flags }) => field(flags) !== undefined)
+}
+
+function consulItem(field: Fields, line: number, names: ConsulNames): ListedKey {
+  const key = stringOf(field, names.key, line)
+  const given = field(names.value)
+  const isNull = given?.type === 'scalar' && given.isPlain && given.value === 'null'
+  const value = binaryOf(isNull ? '' : stringOf(field, names.value, line), line)
+  const session = field('Session')
+  // The key is held by a lock, and may go when its session ends.
+  if (session?.type === 'scalar' && !session.isPlain && session.value !== '')
+    return { key, value, lock: 'yes' }
+  const flags = field(names.flags)
   // They are compared as doubles, because jq and other tools round them.
   const isMarked = flags?.type === 'scalar' && CONSUL_LOCK_FLAGS.includes(Number(flags.value))
   if (!isMarked && !CONSUL_LOCK_KEY.test(key)) return { key, value, lock: 'no' }
@@ -129,7 +150,9 @@ function fieldsOf(node: Tree | undefined): Fields {
 function stringOf(field: Fields, name: string, line: number): Bytes {
   const node = field(name)
   if (node?.type === 'scalar' && !node.isPlain) return node.value
-  throw new FileError(`each item of a list of keys needs a string "${name}"`, line)
+  const capitalized = name.replace(/^./, (first) => first.toUpperCase())
+  const hint = node === undefined && field(capitalized) ? `, not "${capitalized}"` : ''
+  throw new FileError(`each item of a list of keys needs a string "${name}"${hint}`, line)
 }
 
 function isLiteral(node: Tree | undefined): boolean {
