@@ -9,8 +9,8 @@ export const PURE = ['base', 'raft', 'mvcc', 'lease', 'auth', 'bbolt']
 /** Every folder of src, lowest layer first. A folder may import from lower layers only. */
 export const LAYERS = [
   ['base'],
-  ['durable'],
-  ['raft', 'mvcc', 'lease', 'auth', 'bbolt', 'codec', 'tls', 'resolver', 'transfer', 'memory'],
+  ['durable', 'transfer'],
+  ['raft', 'mvcc', 'lease', 'auth', 'bbolt', 'codec', 'tls', 'resolver', 'memory'],
   ['storage', 'peer', 'rpc'],
   ['client'],
   ['config'],

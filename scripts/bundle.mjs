@@ -57,6 +57,8 @@ const CHUNKS = [
   },
   { name: 'client', test: /\/src\/client\/(etcd-client|no-room)\.ts$/ },
   { name: 'cli', test: /\/src\/cli\/(dispatch|actions\/keys)\.ts$/ },
+  // Without this, the search for a byte order mark would share a file with all of --encoding.
+  { name: 'byte-order-mark', test: /\/@exodus\/bytes\/fallback\/encoding\.api\.js$/ },
   { name: 'aws-sdk', test: /\/node_modules\/@(aws|aws-sdk|smithy)\// },
 ]
 /** Its main file is a UMD module, whose imports the bundler cannot follow. */
@@ -100,12 +102,13 @@ async function bundle() {
     input: {
       'server/index': 'src/main/index.ts',
       'server/orphan-killer': 'src/supervision/orphan-killer.ts',
+      'server/yaml-parser': 'js-yaml',
       embed: 'src/embed.ts',
       vitest: 'src/vitest.ts',
       ...workers(),
     },
     platform: 'node',
-    external: ['yaml', '@node-rs/crc32'],
+    external: ['@node-rs/crc32'],
     // msgpackr's Node entry point would search for native code at every start.
     resolve: {
       alias: {
@@ -117,6 +120,7 @@ async function bundle() {
       { name: 'native-code', resolveId: nativeCode },
       { name: 'unused-code', resolveId: unusedCode, load: emptyModule },
       { name: 'es-modules', resolveId: esModules },
+      { name: 'yaml-on-demand', transform: yamlOnDemand },
     ],
   })
   const { output } = await program.write({
@@ -200,6 +204,12 @@ function withSharedReaders(code) {
     names.set(body, name)
     return whole
   })
+}
+
+/** The settings file is read synchronously, so it cannot load its parser with import(). */
+function yamlOnDemand(code, id) {
+  if (!slashed(id).endsWith('/src/config/config-file.ts')) return null
+  return { code: code.replace("require('js-yaml')", "require('./yaml-parser.js')"), map: null }
 }
 
 /** Keeps only the native part of classic-level external: its JavaScript is many small files. */

@@ -7,6 +7,7 @@ import { exec, type ExecException } from 'node:child_process'
 import { createReadStream } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import { reasonOf } from '../base/reason.ts'
+import { UsageError } from '../base/usage-error.ts'
 import { textOfFile } from '../transfer/file-text.ts'
 
 const MAX_BYTES = 64 * 1024
@@ -34,21 +35,26 @@ export function tokenOfCommand(line: string): Promise<string> {
       shell.stdin?.end()
       shell.stderr?.on('data', (text: string) => process.stderr.write(text))
     })
-  return secretOf('the output of the token command', run)
+  return secretOf('the output of the token command', run, Error)
 }
 
-async function secretOf(source: string, read: () => Promise<string>): Promise<string> {
+/** A bad file is the user's mistake, but a command may fail for a while. */
+async function secretOf(
+  source: string,
+  read: () => Promise<string>,
+  Failure: new (message: string) => Error = UsageError,
+): Promise<string> {
   const secret = await read().catch((error: unknown) => {
-    throw new Error(`cannot read ${source}: ${reasonOf(error)}`)
+    throw new Failure(`cannot read ${source}: ${reasonOf(error)}`)
   })
-  if (secret === '') throw new Error(`${source} is empty`)
+  if (secret === '') throw new Failure(`${source} is empty`)
   return secret
 }
 
 async function readSecretFile(path: string): Promise<string> {
   const bytes = await buffer(createReadStream(path, { end: MAX_BYTES }))
   if (bytes.length > MAX_BYTES) throw new Error('it is larger than 64 KiB')
-  return textOfFile(bytes, false)
+  return textOfFile(bytes)
 }
 
 function failureOf({ code, killed, signal }: ExecException): string {

@@ -5,14 +5,14 @@
  */
 
 import { createRequire } from 'node:module'
+import type * as Yaml from 'js-yaml'
 import { reasonOf } from '../base/reason.ts'
+import { textOfFile } from '../transfer/file-text.ts'
 import { nearestFlag } from './command-line.ts'
 import { isFlagName } from './flags.ts'
 import { SECURITY_FLAGS } from './flags/security-flags.ts'
 import { currentName, kindOf, SHORTHAND_FLAGS } from './known-flags.ts'
-import type Yaml from 'yaml'
 
-/** Loads the YAML parser on demand: it is our largest package, and most starts do not need it. */
 const require = createRequire(import.meta.url)
 
 export type ConfigFile =
@@ -65,13 +65,13 @@ interface Section {
   readonly flags: Readonly<Record<string, string>>
 }
 
-/** A parsed value with its source text. */
+/** A number or a boolean, with its source text. */
 class Written {
   readonly text: string
-  readonly value: unknown
+  readonly value: number | boolean
 
-  constructor({ source, value }: Yaml.Scalar) {
-    this.text = typeof value === 'string' ? value : (source ?? String(value))
+  constructor(text: string, value: number | boolean) {
+    this.text = text
     this.value = value
   }
 }
@@ -105,60 +105,56 @@ type ParsedYaml =
   | { readonly ok: true; readonly settings: unknown }
   | { readonly ok: false; readonly reason: string }
 
-/** Parses the first document that is not empty, and wraps every value in a `Written`. */
+/** Parses the first document that is not empty. */
 function parseYaml(content: string | Buffer): ParsedYaml {
-  const { isScalar, parseAllDocuments, visit } = require('yaml') as typeof Yaml
+  // Most starts do not need the parser. bundle.mjs rewrites this call.
+  const yaml = require('js-yaml') as typeof Yaml
   try {
-    const documents = parseAllDocuments(plainLines(decode(content)), {
-      version: '1.1',
-      uniqueKeys: false,
-      intAsBigInt: true,
-      logLevel: 'silent',
+    // Text that is copied from a web page has no-break spaces.
+    const text = textOfFile(Buffer.from(content)).replaceAll('\u00a0', ' ')
+    const documents = yaml.loadAll(text, {
+      schema: schemaOf(yaml),
+      json: true,
     })
-    const document = documents.find(
-      ({ contents, errors }) =>
-        errors.length > 0 || (isScalar(contents) ? contents.value : contents) !== null,
-    )
-    if (document === undefined) return { ok: true, settings: null }
-    const [error] = document.errors
-    if (error !== undefined) throw error
-    visit(document, {
-      Scalar: (key, node) => {
-        if (key !== 'key' && node.value !== null) node.value = new Written(node)
-      },
-    })
-    return { ok: true, settings: document.toJS() }
+    return { ok: true, settings: documents.find((one) => one !== null) ?? null }
   } catch (error) {
-    return { ok: false, reason: reasonOf(error).split(/:?\n/)[0] ?? '' }
+    if (!(error instanceof yaml.YAMLException && error.mark))
+      return { ok: false, reason: reasonOf(error) }
+    const { line, column } = error.mark
+    return { ok: false, reason: `${error.reason} at line ${line + 1}, column ${column + 1}` }
   }
 }
 
-/** Normalizes old Mac line endings, and the non-breaking spaces of text copied from a web page. */
-function plainLines(text: string): string {
-  return text.replaceAll(/\r\n?/g, '\n').replaceAll('\u00a0', ' ')
-}
-
-/** Decodes as UTF-8 unless a byte-order mark says otherwise, as YAML specifies. */
-function decode(content: string | Buffer): string {
-  if (typeof content === 'string') return content
-  const mark = content.toString('latin1', 0, 2)
-  const encoding = { '\xff\xfe': 'utf-16le', '\xfe\xff': 'utf-16be' }[mark] ?? 'utf-8'
-  return new TextDecoder(encoding).decode(content)
-}
-
-function isMapping(value: unknown): value is Record<string, unknown> {
-  return (
-    typeof value === 'object' &&
-    value !== null &&
-    !Array.isArray(value) &&
-    !(value instanceof Written)
+/** Returns YAML 1.1 with `Written` scalars. A scalar with any other tag is text. */
+function schemaOf(yaml: typeof Yaml): Yaml.Schema {
+  const identify = (): boolean => false
+  // YAML 1.1 wants a sign in an exponent, but etcd also reads `1e9`, as the core schema does.
+  const exponentTag = { ...yaml.floatCoreTag, tagName: '!exponent' }
+  const typed = [yaml.boolYaml11Tag, yaml.intYaml11Tag, yaml.floatYaml11Tag, exponentTag]
+  const written = typed.map(({ tagName, resolve }) =>
+    yaml.defineScalarTag(tagName, {
+      implicit: true,
+      identify,
+      resolve: (text, ...rest) => {
+        const value = resolve(text, ...rest)
+        return value === yaml.NOT_RESOLVED ? value : new Written(text, value)
+      },
+    }),
   )
+  const other = yaml.defineScalarTag('', { matchByTagPrefix: true, identify, resolve: String })
+  const { nullYaml11Tag, mergeTag, realMapTag } = yaml
+  return yaml.FAILSAFE_SCHEMA.withTags(nullYaml11Tag, mergeTag, realMapTag, written, other)
+}
+
+function isMapping(value: unknown): value is Map<unknown, unknown> {
+  return value instanceof Map
 }
 
 type Entry = readonly [section: string | undefined, key: string, value: unknown]
 
-function flatten(settings: Record<string, unknown>, section?: string): readonly Entry[] {
-  return Object.entries(settings).flatMap(([key, value]): readonly Entry[] => {
+function flatten(settings: Map<unknown, unknown>, section?: string): readonly Entry[] {
+  return [...settings].flatMap(([name, value]): readonly Entry[] => {
+    const key = name instanceof Written ? name.text : typeof name === 'string' ? name : '?'
     const path = section === undefined ? key : `${section}.${key}`
     if (!Object.hasOwn(SECTIONS, path)) return [[section, key, value]]
     return isMapping(value) ? flatten(value, path) : []
@@ -194,8 +190,10 @@ function hint(section: string | undefined, key: string): string {
 /** Converts a value to command-line text. Returns null if it is absent, undefined if invalid. */
 function flagValue(flag: string, value: unknown): string | null | undefined {
   if (value === null) return null
+  if (typeof value === 'string') return value
   if (value instanceof Written) return valueText(flag, value)
-  if (!Array.isArray(value)) return undefined
+  // Through aliases, a short file could nest billions of items.
+  if (!Array.isArray(value) || value.some(Array.isArray)) return undefined
   // An empty list counts as absent. Other lists are joined with commas.
   if (value.length === 0) return null
   const parts = value.map((part) => flagValue(flag, part))
@@ -203,15 +201,17 @@ function flagValue(flag: string, value: unknown): string | null | undefined {
 }
 
 function valueText(flag: string, { text, value }: Written): string {
-  const isNumber = typeof value === 'number' || typeof value === 'bigint'
+  const isNumber = typeof value === 'number'
+  // A double would round a 64-bit number.
+  const number = /^[1-9]\d*$/.test(text) ? text : String(value)
   switch (kindOf(flag)) {
     case 'boolean':
-      return typeof value === 'boolean' ? String(value) : text
+      return isNumber ? text : String(value)
     case 'integer':
-      return isNumber ? String(value) : text
+      return isNumber ? number : text
     case 'duration':
       // etcd accepts only nanoseconds here.
-      return isNumber ? `${value}ns` : text
+      return isNumber ? `${number}ns` : text
     case 'text':
       return text
   }

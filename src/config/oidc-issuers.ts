@@ -4,6 +4,7 @@
  */
 
 import { reasonOf } from '../base/reason.ts'
+import { formOf } from '../tls/key-file.ts'
 import { pemBlocks } from '../tls/pem.ts'
 import type { ReadFile } from '../tls/tls-files.ts'
 import { InvalidSetting } from './given-settings.ts'
@@ -78,8 +79,10 @@ function issuerOf(url: string, options: Map<string, string>, readFile: ReadFile)
 }
 
 function authoritiesIn(path: string, readFile: ReadFile): string[] {
-  const blocks = pemBlocks(readFile(path)).filter(({ label }) => label.endsWith('CERTIFICATE'))
-  if (blocks.length === 0) throw new Error(`${path} is not a certificate in PEM form`)
+  const file = Buffer.from(readFile(path))
+  const blocks = pemBlocks(file).filter(({ label }) => label.endsWith('CERTIFICATE'))
+  if (blocks.length === 0)
+    throw new Error(`${path} is not a certificate in PEM form${formOf(file, path)}`)
   return blocks.map(({ text }) => text)
 }
 

@@ -1,6 +1,7 @@
 /** Reads keys from PEM files, and explains what is wrong with a file that holds something else. */
 
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
+import { decodeFile, ZERO_BYTE } from '../transfer/file-text.ts'
 import { pemBlocks, type PemBlock } from './pem.ts'
 
 const DER_SEQUENCE = 0x30
@@ -48,9 +49,9 @@ function keyOf(
 }
 
 /** Describes a file that lacks the expected PEM block, to end a sentence. Reveals no secret. */
-function formOf(file: Buffer, path: string): string {
+export function formOf(file: Buffer, path: string): string {
   const labels = [...new Set(pemBlocks(file).map(({ label }) => label))]
-  const text = file.toString().trim()
+  const text = decodeFile(file, { isLenient: true }).trim()
   if (labels.includes('OPENSSH PRIVATE KEY')) {
     return `: it is an OpenSSH key; convert a copy with ssh-keygen -p -m PKCS8 -f, or use openssl genpkey`
   }
@@ -65,5 +66,5 @@ function formOf(file: Buffer, path: string): string {
   if (file[0] === DER_SEQUENCE && text.includes('\ufffd')) {
     return ': it is binary, DER or PKCS#12; convert it with openssl'
   }
-  return ''
+  return text.includes('\0') ? `: ${ZERO_BYTE}` : ''
 }

@@ -3,6 +3,8 @@
  * indentation, and certificates and key in one file.
  */
 
+import { decodeFile } from '../transfer/file-text.ts'
+
 export interface PemBlock {
   /** The text after BEGIN, for example "CERTIFICATE". */
   readonly label: string
@@ -19,7 +21,8 @@ const HEADERS = /^(?:[^\r\n]*:[^\r\n]*(?:\r\n?|\n)[ \t]*)+/
 const LINE_LENGTH = 64
 
 export function pemBlocks(file: string | Buffer): readonly PemBlock[] {
-  return [...decodeFile(file).matchAll(BLOCK)].map(([, label = '', body = '']) => {
+  const text = decodeFile(Buffer.from(file), { isLenient: true })
+  return [...text.matchAll(BLOCK)].map(([, label = '', body = '']) => {
     const trimmed = body.trim()
     const headers = HEADERS.exec(trimmed)?.[0] ?? ''
     const base64 = trimmed.slice(headers.length).replaceAll(/\s/g, '')
@@ -31,11 +34,4 @@ export function pemBlocks(file: string | Buffer): readonly PemBlock[] {
       isEncrypted: label.startsWith('ENCRYPTED') || headers.includes('ENCRYPTED'),
     }
   })
-}
-
-/** PowerShell writes UTF-16 by default. */
-function decodeFile(file: string | Buffer): string {
-  if (typeof file === 'string') return file
-  const isUtf16 = file[0] === 0xff && file[1] === 0xfe
-  return file.toString(isUtf16 ? 'utf16le' : 'latin1')
 }

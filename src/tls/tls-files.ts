@@ -7,7 +7,7 @@ import { constants, createHash, X509Certificate, type KeyObject } from 'node:cry
 import type { SecureContext } from 'node:tls'
 import { reasonOf } from '../base/reason.ts'
 import { namesHost } from './address-check.ts'
-import { privateKeysIn } from './key-file.ts'
+import { formOf, privateKeysIn } from './key-file.ts'
 import { nodeTls } from './node-tls.ts'
 import { pemBlocks } from './pem.ts'
 import { revokedSerials } from './revocation-list.ts'
@@ -181,7 +181,7 @@ function certificatesIn(
   const file = read(setting, path, readFile)
   const blocks = pemBlocks(file).filter(({ label }) => label.endsWith('CERTIFICATE'))
   if (blocks.length === 0) {
-    throw new Unusable(setting, `${path} is not a certificate in PEM form`)
+    throw new Unusable(setting, `${path} is not a certificate in PEM form${formOf(file, path)}`)
   }
   return blocks.map(({ text }, i) => {
     try {

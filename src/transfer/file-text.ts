@@ -1,18 +1,44 @@
-/**
- * Decodes a file as people save it: with or without a byte order mark, and with any line ending.
- */
+/** Decodes the text files that people give us: settings, schemas, templates, keys and secrets. */
 
-import { fromArray, toText, type Bytes } from './byte-text.ts'
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
 import { FileError } from './file-keys.ts'
 
-/** Returns the text with line feeds. Only `.properties` files are Latin-1 by convention. */
-export function textOfFile(file: Uint8Array, mayBeLatin1: boolean): string {
-  const text = decoded(file, mayBeLatin1).replace(/\r\n?/g, '\n')
-  // A crash can leave zeros at the end of a file.
+export interface Decoding {
+  /** The encoding of a file without a byte order mark. The default is UTF-8. */
+  readonly encoding?: string
+  /** Replaces the platform's decoder. */
+  readonly Decoder?: typeof TextDecoder
+  /** Admits any bytes, for a format such as PEM, which has only ASCII outside its comments. */
+  readonly isLenient?: boolean
+}
+
+/** A file is not text in the encoding that it was read in. */
+export class EncodingError extends FileError {}
+
+export const ZERO_BYTE =
+  'it has a zero byte, so it is binary, damaged, or UTF-16 without a byte order mark'
+
+export function decodeFile(file: Uint8Array, decoding: Decoding = {}): string {
+  const { Decoder = TextDecoder, isLenient = false } = decoding
+  const encoding = getBOMEncoding(file) ?? decoding.encoding ?? 'utf-8'
+  const decode = (fatal: boolean): string => new Decoder(encoding, { fatal }).decode(file)
+  if (isLenient) return decode(false)
+  try {
+    const text = decode(true)
+    if (!text.includes('\0')) return text
+  } catch {
+    // The second decoding, below, marks the place.
+  }
+  const text = decode(false)
   const zero = text.indexOf('\0')
-  if (zero !== -1)
-    throw new FileError('this is not text: it has a zero byte', lineFinder(text)(zero))
-  return text
+  const problem = zero === -1 ? `this is not ${encoding.toUpperCase()}` : ZERO_BYTE
+  const line = lineFinder(text)(zero === -1 ? text.indexOf('\ufffd') : zero)
+  throw new EncodingError(`${problem}; save the file as UTF-8`, line)
+}
+
+/** Returns the text with line feeds, whatever the file's line ending. */
+export function textOfFile(file: Uint8Array, decoding?: Decoding): string {
+  return decodeFile(file, decoding).replace(/\r\n?/g, '\n')
 }
 
 /** Returns a function from an offset to its line. It is quick for offsets in ascending order. */
@@ -23,31 +49,4 @@ export function lineFinder(text: string): (offset: number) => number {
     for (; end !== -1 && end < offset; line++) end = text.indexOf('\n', end + 1)
     return line
   }
-}
-
-function decoded(file: Uint8Array, mayBeLatin1: boolean): string {
-  const encoding = encodingOf(file)
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(file)
-  } catch {
-    if (encoding !== 'utf-8') throw new FileError('this UTF-16 file is damaged or cut off')
-    // Windows saves the euro sign and curly quotes where Latin-1 has control characters.
-    if (mayBeLatin1) return windowsText(fromArray(file))
-    const lines = fromArray(file).split('\n') as Bytes[]
-    const line = lines.findIndex((one) => toText(one) === undefined) + 1
-    throw new FileError('this is not UTF-8; save the file as UTF-8 or UTF-16', line)
-  }
-}
-
-/** Without a byte order mark, UTF-16 shows in the zero byte of its first ASCII character. */
-function encodingOf([first, second]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
-  return 'utf-8'
-}
-
-/** Some versions of Node decode windows-1252 as Latin-1, so TextDecoder cannot do this. */
-function windowsText(bytes: Bytes): string {
-  const high = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ'
-  return bytes.replace(/[\x80-\x9f]/g, (unit) => high.charAt(unit.charCodeAt(0) - 0x80))
 }

@@ -16,7 +16,7 @@ import {
   type FileReadOptions,
   type FileWriteOptions,
 } from './file-keys.ts'
-import { textOfFile } from './file-text.ts'
+import { textOfFile, type Decoding } from './file-text.ts'
 import { readJson } from './json-format.ts'
 import { readProperties, writeProperties } from './properties-format.ts'
 import { EMPTY_MAP, nestedJson } from './value-tree.ts'
@@ -41,10 +41,10 @@ export function formatOfName(fileName: string): FileFormat | undefined {
 export function readKeys(
   file: Uint8Array,
   format: FileFormat,
-  options: FileReadOptions = {},
+  options: FileReadOptions & Decoding = {},
 ): FileKeys {
   if (file.length > BYTES_MAX) throw tooLarge()
-  return FORMATS[format].read(textOfFile(file, format === 'properties'), options)
+  return FORMATS[format].read(textOfFile(file, options), options)
 }
 
 /**

@@ -66,6 +66,22 @@ async function contents(folder: string): Promise<Record<string, string>> {
 }
 
 function commonTests(): void {
+  test.each([
+    ['gbk', '\xd6\xd0', '中'],
+    ['latin1', '\xe9\x80', 'é€'],
+  ])('apply stores a file in %s only with --encoding', async (encoding, bytes, text) => {
+    const path = file('old.properties', Buffer.from(`a=${bytes}`, 'latin1'))
+    const apply = (...flags: string[]) => quorate('apply', '/encoded/', path, '--yes', ...flags)
+    expect(await apply()).toMatchObject({ code: 2, err: expect.stringContaining('--encoding') })
+    expect(await apply('--encoding=klingon')).toMatchObject({ code: 2 })
+    expect(await apply('--encoding', encoding)).toMatchObject({ code: 0 })
+    file('old.properties', `\ufeffa=${text}`)
+    expect(await quorate('diff', '/encoded/', path, '--encoding', encoding)).toMatchObject({
+      code: 0,
+    })
+    expect((await records('/encoded/')).map(({ value }) => String(value))).toEqual([text])
+  })
+
   test('apply writes only the difference, in one revision, and its printed command undoes it', async () => {
     for (const key of ['same', 'port', 'old']) await put(`/shop/${key}`, '1')
     await putLeased('/shop/lock/7', '')

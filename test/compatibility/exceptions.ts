@@ -47,6 +47,16 @@ export const EXCEPTIONS: readonly Exception[] = [
     covers: ({ path, old, now }) => path === '.exits.apply' && old === 1 && now === 2,
   },
   {
+    name: 'a .properties file in Latin-1 needs --encoding',
+    reason: 'A file in GBK, or in UTF-8 with one foreign byte, was stored garbled.',
+    covers: ({ question }) => /a\.properties.* in Latin-1: .*[^\0-\x7f]/.test(question),
+  },
+  {
+    name: 'a closing bracket in YAML needs an indent',
+    reason: 'The repair parsed a file again for each such bracket, and gave up on large files.',
+    covers: ({ question }) => question.includes('unindented: ['),
+  },
+  {
     name: 'apply refuses a source without keys',
     reason: 'The output of a program that had failed looked like a deployment.',
     covers: ({ kind, path, now }) =>

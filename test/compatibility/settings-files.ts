@@ -86,6 +86,7 @@ const FORMATS: Readonly<
 > = {
   'a.yaml': (settings, when) =>
     settings.map(yamlOf).join('') +
+    (when === 'prod,eu' ? 'unindented: [\n  a,\n]\n' : '') +
     (when && `---\nspring.config.activate.on-profile: ${quoted(when)}\nmore: 1\n`),
   'a.json': (settings, when) =>
     `{${when && '// a comment'}\n${settings.map(jsonOf).join(',\n')}\n}\n`,

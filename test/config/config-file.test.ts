@@ -21,7 +21,7 @@ function warningsOf(content: string): readonly string[] {
   return run(content).warnings
 }
 
-function failure(content: string): string {
+function failure(content: string | Buffer): string {
   const result = read(content)
   if (result.type !== 'fail') throw new Error(`not refused: ${JSON.stringify(result)}`)
   expect(result.message).not.toContain('\n')
@@ -84,6 +84,7 @@ describe('values are read as YAML 1.1', () => {
     ['line ends of an old Mac', '# A comment\rname: b\r'],
     ['blanks from a web page', 'name:\u00a0b\nmax-txn-ops: 128\n'],
     ['UTF-8 with a mark', '\uFEFFname: b\n'],
+    ['tags', 'name: !custom b\nmax-txn-ops: !!int 128\n'],
     ['JSON', '{"name": "b"}'],
   ])('reads a file with %s', (_what, text) => {
     expect(run(text).config.name).toBe('b')
@@ -146,6 +147,9 @@ describe('an unknown key is ignored with a warning', () => {
 test('an invalid file is refused in one sentence', () => {
   expect(failure('a: [')).toContain(`${FILE} is not valid YAML: `)
   expect(failure('name: n1\n\tdata-dir: x')).toMatch(/at line 2, column 1$/)
+  expect(failure(Buffer.from('#\nname: é', 'latin1'))).toContain('line 2: this is not UTF-8')
+  expect(failure('grpc-keepalive-timeout: "20"')).toContain('invalid value "20"')
+  expect(failure('log-outputs: [[a]]')).toContain('expected plain text')
   expect(failure('[1]')).toBe(`${FILE} must contain key: value pairs`)
   expect(failure('name: {a: 1}')).toBe(`invalid value for name in ${FILE}: expected plain text`)
   expect(failure('proxy: on')).toBe(

@@ -645,7 +645,7 @@ client-transport-security:
     ],
     [
       [...pair, '--trusted-ca-file=key.pem'],
-      '--trusted-ca-file: key.pem is not a certificate in PEM form',
+      '--trusted-ca-file: key.pem is not a certificate in PEM form: it holds "BEGIN PRIVATE KEY"',
     ],
     [
       [...pair, '--client-crl-file=cert.pem'],

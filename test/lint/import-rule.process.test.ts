@@ -80,7 +80,7 @@ const aboveServer = LAYERS.flat().slice(LAYERS.flat().indexOf('server') + 1)
 const forbiddenDownward = [
   importOf('client', 'storage'),
   importOf('client', 'peer'),
-  ...PURE.map((folder) => importOf(folder, 'durable')),
+  ...PURE.flatMap((folder) => [importOf(folder, 'durable'), importOf(folder, 'transfer')]),
 ]
 
 const FORBIDDEN: Record<string, Sample[]> = {

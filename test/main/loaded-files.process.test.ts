@@ -39,6 +39,6 @@ test('a get loads only its own files, and a server loads no commands', async () 
 
   await server.stop()
   const watched = ['running-server', 'cli', 'aws-sdk', 'jobs', 'backup-jobs', 'backup-start']
-  watched.push('tracing', 'v8-profiler', 'profile-routes', 'issuer')
+  watched.push('tracing', 'v8-profiler', 'profile-routes', 'issuer', 'yaml-parser', 'encoding')
   expect(filesOf(server).filter((name) => watched.includes(name))).toEqual(['running-server'])
 })

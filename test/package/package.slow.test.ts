@@ -199,7 +199,7 @@ describe('quorate/client', () => {
 
     const read = (...path: string[]): string => readFileSync(join(...path), 'utf8')
     const folder = join(project, 'node_modules/quorate-client')
-    const bundled = ['js-yaml', 'jsonc-parser']
+    const bundled = ['@exodus/bytes', 'js-yaml', 'jsonc-parser']
     expect(read(folder, 'client.js') === read(installed.folder, 'dist/client.js')).toBe(true)
     expect(read(folder, 'licenses.txt').match(/^\S+(?= \d+\.\d+\.\d+$)/gm)).toEqual(bundled)
     expect(purlsIn(folder)).toEqual([

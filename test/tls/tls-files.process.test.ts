@@ -37,13 +37,19 @@ test.each<[string, (pem: string) => string | Buffer]>([
   ['with classic Mac line endings', (pem) => pem.replaceAll(/\r?\n/g, '\r')],
   ['with a byte order mark', (pem) => Buffer.from(`\ufeff${pem}`)],
   ['in UTF-16, as PowerShell writes it', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le')],
-  ['with text around it', (pem) => `Bag Attributes\n    friendlyName: 1\n${pem}\nthe end`],
+  ['in UTF-16BE', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le').swap16()],
+  ['with Latin-1 around it', (pem) => Buffer.from(`friendlyName: é\n${pem}\nthe end`, 'latin1')],
   ['that is indented', (pem) => pem.replaceAll(/^/gm, '    ')],
   ['without line breaks in the base64', (pem) => pem.replaceAll(/(?<=[^-])\r?\n(?=[^-])/g, '')],
 ])('reads a file %s', (_name, form) => {
   const files = { cert: form(leaf.cert), key: form(leaf.key), ca: form(root.cert) }
   const paths = { certFile: 'cert', keyFile: 'key', trustedCaFile: 'ca' }
   expect(refusal(read(files, paths))).toBeUndefined()
+})
+
+test('names UTF-16 without a mark as the cause of a refusal', () => {
+  const files = { 'cert.pem': Buffer.from(leaf.cert, 'utf16le'), 'key.pem': leaf.key }
+  expect(refusal(read(files))).toContain('UTF-16 without a byte order mark')
 })
 
 test('certificates and the key may be in one file, in any order', async () => {

@@ -219,21 +219,20 @@ describe('reading', () => {
     ['properties', 'a=é€\nb=x\\n\\\n  y\n'],
   ] as const)('takes %s in every encoding and line ending', (format, file) => {
     for (const ending of ['\n', '\r\n', '\r']) {
-      for (const mark of ['', '\ufeff']) {
-        const saved = mark + file.replaceAll('\n', ending)
-        const utf16 = (): Buffer => Buffer.from(saved, 'utf16le')
-        for (const bytes of [Buffer.from(saved), utf16(), utf16().swap16()]) {
-          expect(read(format, bytes)).toEqual({ a: 'é€', b: 'x\ny' })
-        }
+      const saved = file.replaceAll('\n', ending)
+      const utf16 = (): Buffer => Buffer.from(`\ufeff${saved}`, 'utf16le')
+      for (const bytes of [saved, `\ufeff${saved}`, utf16(), utf16().swap16()]) {
+        expect(read(format, bytes)).toEqual({ a: 'é€', b: 'x\ny' })
       }
     }
   })
 
-  test('takes Latin-1 only in a .properties file', () => {
-    expect(read('properties', Buffer.from('a=caf\xe9 \x80', 'latin1'))).toEqual({ a: 'café €' })
-    expect(() => read('env', Buffer.from('a=1\nb=\xe9', 'latin1'))).toThrow(
-      'line 2: this is not UTF-8',
-    )
+  test.each([
+    ['a=\xc3\xa9\nb=\xe9', 'line 2: this is not UTF-8'],
+    ['a\0=\0\xe9\0', 'UTF-16 without a byte order mark'],
+    ['\xff\xfea\0=', 'line 1: this is not UTF-16LE'],
+  ])('names the cause when it cannot decode %j', (bytes, cause) => {
+    expect(() => read('properties', Buffer.from(bytes, 'latin1'))).toThrow(cause)
   })
 
   const laughs = Array.from({ length: 30 }, (_, i) => `l${i + 1}: &l${i + 1} [*l${i}, *l${i}]`)
@@ -249,7 +248,7 @@ describe('reading', () => {
     ['yaml', 'a=1', 'line 1: the top level must be a map'],
     ['yaml', 'a: &a {b: *a}', 'the limit is 64 levels'],
     ['yaml', `l0: &l0 ${'x'.repeat(100_000)}\n${laughs.join('\n')}`, 'the limit is 64 MiB'],
-    ['yaml', 'a: 1\n\0\0', 'line 2: this is not text'],
+    ['yaml', 'a: 1\n\0\0', 'line 2: it has a zero byte'],
     ['json', '{"a": 1,\n"a": 2}', 'line 2: the key "a" is already on line 1'],
     ['json', '{"a": 1,\n"b": {"c": 2', 'line 2: invalid JSON: close brace expected'],
     ['json', '{"a": "\\ud800"}', 'line 1: an escape names half of a character'],

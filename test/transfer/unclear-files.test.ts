@@ -59,10 +59,32 @@ test('warns of a slash in a name and of null, but not of their safe forms', () =
   expect(yaml(`notes: '{"a/b": 1}'\ndb: on\ndb/host: a\n/c: "null"`).warnings).toEqual([])
 })
 
-test("takes a closing bracket in its key's column, and changes no text", () => {
-  const file = 'a:\n  test: [\n    x,\n  ]\nb: {\n  c: 1\n}\nd: |\n  [\n  ]\n'
-  expect(valuesOf(yaml(file))).toEqual(['["x"]', '1', '[\n]\n'])
-  expect(() => yaml('a: [\n  x,\nb: 1\n')).toThrow('line 3: deficient indentation')
+test("names the line of a closing bracket in its key's column", () => {
+  expect(valuesOf(yaml('a: [\n  x,\n ]\n'))).toEqual(['["x"]'])
+  expect(() => yaml('a: [\n  x,\n]\n')).toThrow('line 3: deficient indentation')
+})
+
+test("reads the dump of Consul's HTTP API, without its folders and held keys", () => {
+  const dump = [
+    { Key: 'app/', Flags: 0, Value: null },
+    { Key: 'app/port', Flags: 0, Value: btoa('80'), Session: '' },
+    { Key: 'app/empty', Flags: 0, Value: null },
+    { Key: 'app/leader', Flags: 0, Value: btoa('n1'), Session: 'adf4238a' },
+  ]
+  const keys = json(JSON.stringify(dump))
+  expect(keys.entries).toEqual([
+    { key: 'app/port', value: '80' },
+    { key: 'app/empty', value: '' },
+  ])
+  expect(keys.leased).toEqual(['app/leader'])
+  expect(() => json('[{"Key": "a", "Value": "b"}]')).toThrow('a string "value", not "Value"')
+})
+
+test("reads a range from etcd's JSON API, but not settings that resemble one", () => {
+  const header = { cluster_id: '1', revision: '5' }
+  const kvs = [{ key: btoa('/a'), value: btoa('x') }]
+  expect(json(JSON.stringify({ header, kvs })).entries).toEqual([{ key: '/a', value: 'x' }])
+  expect(valuesOf(json(JSON.stringify({ header, kvs: '[]' })))).toEqual(['1', '5', '[]'])
 })
 
 const consulItem = (key: string, flags: string, value = ''): string =>

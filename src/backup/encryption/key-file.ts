@@ -5,6 +5,7 @@
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { reasonOf } from '../../base/reason.ts'
+import { textOfFile, ZERO_BYTE } from '../../transfer/file-text.ts'
 import { KeyProblem, LOST_KEY_ADVICE, NO_KEY, type BackupKey, type Cipher } from './cipher.ts'
 
 export interface BackupKeyList {
@@ -46,10 +47,10 @@ export class KeyFile {
   }
 
   async #parse(text: string): Promise<BackupKeyList> {
+    if (text.includes('\0')) throw new Error(ZERO_BYTE)
     const all: BackupKey[] = []
     let isOff = false
     for (const [index, line] of text.split('\n').entries()) {
-      // This also drops a carriage return and a byte order mark.
       const secret = line.trim()
       if (secret === '' || secret.startsWith('#')) continue
       if (secret === NO_KEY) {
@@ -86,9 +87,8 @@ function contentsOf(path: string): Contents {
       if (length === buffer.length) throw new Error('it is too large for a file of keys')
       count = readSync(file, buffer, length, buffer.length - length, null)
     }
-    // Windows PowerShell redirects output as UTF-16.
-    const encoding = length >= 2 && buffer.readUInt16LE() === 0xfeff ? 'utf16le' : 'utf8'
-    return { text: buffer.toString(encoding, 0, length), isPipe: !fstatSync(file).isFile() }
+    const text = textOfFile(buffer.subarray(0, length), { isLenient: true })
+    return { text, isPipe: !fstatSync(file).isFile() }
   } finally {
     closeSync(file)
   }

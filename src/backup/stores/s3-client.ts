@@ -8,6 +8,7 @@ import { loadConfig, type SharedConfigInit } from '@smithy/core/config'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { parseBoolean } from '../../config/texts.ts'
+import { decodeFile } from '../../transfer/file-text.ts'
 import { refusesKeys } from './s3-errors.ts'
 
 export interface S3Options {
@@ -146,10 +147,11 @@ function originOf(endpoint: string): string {
 }
 
 /** Returns undefined for Node's own list. */
-async function trustedCertificates(): Promise<Buffer | undefined> {
+async function trustedCertificates(): Promise<string | undefined> {
   const path = await setting(['AWS_CA_BUNDLE'], (profile) => profile['ca_bundle'])
   if (path === undefined) return undefined
-  return readFile(path).catch((error: unknown) => {
+  const file = await readFile(path).catch((error: unknown) => {
     throw new UsageError(`cannot read the CA bundle for S3: ${reasonOf(error)}`)
   })
+  return decodeFile(file, { isLenient: true })
 }

@@ -41,7 +41,7 @@ export async function readContext(name: string): Promise<SavedContext> {
   const path = join(contextFolder(name), FILE_NAME)
   await checkExists(name)
   try {
-    return contextOf(textOfFile(await readFile(path), false))
+    return contextOf(textOfFile(await readFile(path)))
   } catch (error) {
     throw new UsageError(
       `cannot read ${path}: ${reasonOf(error)}; remove the context, and add it again`,

@@ -8,6 +8,7 @@ import { mergeLayers } from '../../client/settings/config-layers.ts'
 import { configValue } from '../../client/settings/config-value.ts'
 import { addressOf, type ServiceInstance } from '../../discovery/service-instance.ts'
 import { shellQuoted } from '../../transfer/env-format.ts'
+import { decodeFile } from '../../transfer/file-text.ts'
 import type { InstanceLists, Layers, Renderer } from './export-types.ts'
 
 const TEMPLATE_MAX = 1024 * 1024
@@ -26,8 +27,8 @@ Value.prototype.value = function (this: Value, context) {
 export async function loadTemplate(path: string): Promise<Renderer> {
   const liquid = newEngine()
   const failure = (error: unknown): string => `the template ${path}: ${reasonOf(error)}`
-  const parts = await readFile(path, 'utf8')
-    .then((text) => liquid.parse(text))
+  const parts = await readFile(path)
+    .then((file) => liquid.parse(decodeFile(file)))
     .catch((error: unknown) => Promise.reject(new UsageError(failure(error))))
   return async (layers, services) => {
     const context = new Context(

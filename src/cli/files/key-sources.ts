@@ -11,6 +11,7 @@ import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { visible } from '../../config/texts.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
 import { FileError, FileKeys, type FileReadOptions } from '../../transfer/file-keys.ts'
+import { EncodingError } from '../../transfer/file-text.ts'
 import { OutsideError, placeKeys, type PlacedKeys } from '../../transfer/formats.ts'
 import { inLayout, type Layout } from '../../transfer/traefik-layout.ts'
 import { rangeOf } from '../actions/request.ts'
@@ -24,6 +25,7 @@ import { readLocal, type SourceFormat } from './local-files.ts'
 
 export interface KeySourceFlags extends Pick<FileReadOptions, 'lockKeys'> {
   readonly format?: SourceFormat
+  readonly encoding?: string
   readonly layout?: Layout
   readonly fromPrefix?: string
   readonly profile?: readonly string[]
@@ -82,6 +84,7 @@ export async function sourceOf({
   if (path === undefined) {
     if (source === undefined) throw new UsageError('name a file, or a folder with --from-prefix')
     if (flags.profile !== undefined) throw new UsageError('--profile needs a file')
+    if (flags.encoding !== undefined) throw new UsageError('--encoding needs a file')
     const [keys = new FileKeys()] = await readFolders(client, [source], () =>
       warn(noKeysText(source)),
     )
@@ -93,10 +96,8 @@ export async function sourceOf({
     )
   }
   return inFile(path, async () => {
-    const keys = await readLocal(path, flags.format, {
-      profiles: flags.profile,
-      lockKeys: flags.lockKeys,
-    })
+    const options = { profiles: flags.profile, lockKeys: flags.lockKeys }
+    const keys = await readLocal(path, flags.format, options, flags.encoding)
     const placed = placeKeys(keys, folder, source === undefined ? source : keyOfText(source))
     printWarnings(path, keys, placed)
     return inLayout(placed, flags.layout)
@@ -124,7 +125,12 @@ export async function inFile<Result>(
     return await work()
   } catch (error) {
     if (!(error instanceof FileError) || path === undefined) throw error
-    const hint = error instanceof OutsideError ? "; name the file's folder with --from-prefix" : ''
-    throw new FileError(`${path === '-' ? 'standard input' : path}: ${error.message}${hint}`)
+    const name = path === '-' ? 'standard input' : path
+    throw new FileError(`${name}: ${error.message}${hintFor(error)}`)
   }
+}
+
+function hintFor(error: FileError): string {
+  if (error instanceof EncodingError) return ', or name its encoding with --encoding'
+  return error instanceof OutsideError ? "; name the file's folder with --from-prefix" : ''
 }

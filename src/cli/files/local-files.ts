@@ -25,6 +25,7 @@ import {
   type FileEntry,
   type FileReadOptions,
 } from '../../transfer/file-keys.ts'
+import type { Decoding } from '../../transfer/file-text.ts'
 import { formatOfName, readKeys, type FileFormat } from '../../transfer/formats.ts'
 import { warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
@@ -47,13 +48,18 @@ export async function readLocal(
   path: string,
   format: SourceFormat | undefined,
   options: FileReadOptions,
+  encoding?: string,
 ): Promise<FileKeys> {
   const isDirectory = path !== '-' && statSync(path).isDirectory()
   const chosen = format ?? (isDirectory ? 'dir' : formatOf(path))
   if (options.profiles !== undefined && chosen !== 'yaml' && chosen !== 'properties') {
     throw new UsageError('--profile needs a YAML or .properties file')
   }
-  if (chosen === 'dir') return readDirectory(keyOfText(path))
+  if (chosen === 'dir') {
+    if (encoding === undefined) return readDirectory(keyOfText(path))
+    throw new UsageError("--encoding needs a file; a directory's files are stored byte for byte")
+  }
+  const decoding = encoding === undefined ? {} : await decodingOf(encoding)
   const chunks: Buffer[] = []
   let bytes = 0
   for await (const chunk of (path === '-'
@@ -67,7 +73,22 @@ export async function readLocal(
   const needsList = chosen === 'consul' || chosen === 'key-list'
   // A format that the user names is never questioned.
   const listValues = format && (format === 'consul' ? 'base64' : 'text')
-  return readKeys(file, needsList ? 'json' : chosen, { ...options, listValues, needsList })
+  return readKeys(file, needsList ? 'json' : chosen, {
+    ...options,
+    ...decoding,
+    listValues,
+    needsList,
+  })
+}
+
+/** Takes the library's decoder, because some versions of Node misread `€` in windows-1252. */
+async function decodingOf(name: string): Promise<Decoding> {
+  const { normalizeEncoding, TextDecoder: Decoder } = await import('@exodus/bytes/encoding.js')
+  const encoding = normalizeEncoding(name)
+  if (encoding !== null && encoding !== 'replacement') return { encoding, Decoder }
+  throw new UsageError(
+    `the encoding "${name}" is unknown; use a name such as latin1, gbk or utf-16le`,
+  )
 }
 
 export function formatOf(path: string): FileFormat {

@@ -11,7 +11,7 @@ import { textOfFile } from '../../transfer/file-text.ts'
  * trailing commas become blanks, so that the position of a syntax error stays right.
  */
 export function schemaOfFile(file: Uint8Array): string {
-  const text = textOfFile(file, false)
+  const text = textOfFile(file)
   const scanner = createScanner(text)
   const tokens: string[] = []
   /** The position in `tokens` of the last one that is not blank. */

@@ -1,5 +1,6 @@
 /** `auth export`, `auth diff` and `auth apply`. */
 
+import { isUtf8 } from 'node:buffer'
 import { createReadStream } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -149,13 +150,18 @@ function refuseLargeLoss(now: Rights, goal: Rights): void {
 async function readRightsFile({ args: [path], input }: RightsInvocation): Promise<Rights> {
   try {
     return rightsOfFile(
-      textOfFile(path === '-' ? limited(await input.rest()) : await readLimited(path), false),
+      textOfFile(path === '-' ? limited(await input.rest()) : await readLimited(path)),
     )
   } catch (error) {
     throw new UsageError(
       `cannot read ${path === '-' ? 'standard input' : path}: ${reasonOf(error)}`,
     )
   }
+}
+
+function exactText(file: Uint8Array, path: string): string {
+  if (!isUtf8(file)) throw new UsageError(`the password in ${path} is not UTF-8`)
+  return Buffer.from(file).toString()
 }
 
 async function passwordsOf(
@@ -170,7 +176,7 @@ async function passwordsOf(
     if (noPassword || now.users.has(name)) continue
     const path = join(folder, name)
     const read = async () =>
-      exactPasswords ? String(await readLimited(path)) : passwordOfFile(path)
+      exactPasswords ? exactText(await readLimited(path), path) : passwordOfFile(path)
     const password = files.includes(name) ? await read() : ''
     if (password === '') throw new UsageError(`${folder} has no password for the new user ${name}`)
     passwords.set(name, password)

@@ -47,6 +47,10 @@ const SOURCE = {
       choices: ['json', 'traefik'],
     },
     {
+      syntax: '--encoding <name>',
+      help: 'the encoding of a file that is not UTF-8, such as latin1 or gbk',
+    },
+    {
       syntax: '--profile <names>',
       help: "merge a Spring file's documents for these profiles, separated by commas",
       parse: appendNames,

@@ -18,6 +18,8 @@ test.for([
   ['line feeds', TEXT],
   ['CRLF and a byte order mark', `\uFEFF${TEXT.replaceAll('\n', '\r\n')}`],
   ['UTF-16', Buffer.from(`\uFEFF${TEXT}`, 'utf16le')],
+  ['UTF-16BE', Buffer.from(`\uFEFF${TEXT}`, 'utf16le').swap16()],
+  ['a comment in Latin-1', Buffer.from(`# é\n${TEXT}`, 'latin1')],
 ] as const)('reads a key file with %s', async ([, contents]) => {
   expect(await (await fileWith(contents)).keys()).toEqual({ first: NEW, all: [NEW, OLD] })
 })
@@ -27,6 +29,7 @@ test.for([
   ['a public key', OLD.publicKey, 'line 1 is not a secret key'],
   ['a key that is cut short', `#\n${OLD.secret.slice(0, -1)}`, 'line 2 is not a secret key'],
   ['"none" after a key', `${OLD.secret}\nnone`, 'must come before'],
+  ['UTF-16 but no mark', Buffer.from(TEXT, 'utf16le'), 'UTF-16 without a byte order mark'],
   ['too much', '#'.repeat(70_000), 'too large'],
 ] as const)('refuses a key file with %s, and does not quote it', async ([, contents, reason]) => {
   const error = String(await (await fileWith(contents)).keys().then(() => '', String))

@@ -17,7 +17,7 @@ const WEB = [{ service: 'web', id: 'a', host: '::1', port: 80 }]
 const folder = mkdtempSync(join(tmpdir(), 'quorate-template-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-async function rendered(template: string, settings = SETTINGS): Promise<string> {
+async function rendered(template: string | Buffer, settings = SETTINGS): Promise<string> {
   writeFileSync(join(folder, 'template'), template)
   const render = await loadTemplate(join(folder, 'template'))
   const layer = readKeys(Buffer.from(settings), 'yaml').entries.sort(byKey)
@@ -54,6 +54,11 @@ test.each([
   [`{% for n in (1..2000) %}${'x'.repeat(10_000)}{% endfor %}`, 'larger than 16 MiB'],
 ])('a template with a fault names it (%#)', async (template, reason) => {
   await expect(rendered(template)).rejects.toThrow(reason)
+})
+
+test('a template may have a byte order mark, but is never garbled', async () => {
+  expect(await rendered(Buffer.from('\ufeffé\r\n', 'utf16le'))).toBe('é\r\n')
+  await expect(rendered(Buffer.from('é', 'latin1'))).rejects.toThrow('this is not UTF-8')
 })
 
 test('a template rejects a document that does not parse', async () => {
