@@ -1,5 +1,6 @@
 /** Reads a client's TLS files. Loaded only if a flag names one. */
 
+import { UsageError } from '../base/usage-error.ts'
 import { RenewedFiles, type RenewalLogger } from '../tls/renewed-files.ts'
 import type { Credentials } from './dial-options.ts'
 
@@ -17,7 +18,7 @@ export function clientCredentials(
   const versions = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' } as const
   const settings = { ...files, ...versions, clientCertAuth: false, cipherSuites: [] }
   const opened = RenewedFiles.open(settings, logger)
-  if (!opened.ok) throw new Error(opened.message)
+  if (!opened.ok) throw new UsageError(opened.message)
   return async () => {
     await opened.files.refresh()
     return opened.files.current()

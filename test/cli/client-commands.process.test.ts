@@ -277,7 +277,7 @@ describe('connection flags', () => {
     const probe = await run('health', '--endpoints', url.replace('https://', ''))
     expect(probe.stdout).toContain('does it want https:// and --cacert')
     const missing = await run('get', 'a', '--cacert', 'nowhere.pem')
-    expect(missing).toMatchObject({ code: 1, stderr: expect.stringMatching(/read nowhere\.pem/) })
+    expect(missing).toMatchObject({ code: 2, stderr: expect.stringMatching(/read nowhere\.pem/) })
   })
 
   test("lists the certificate's hosts when the endpoint is not among them", async () => {

@@ -75,7 +75,20 @@ test('a schema file may have comments and trailing commas, and is stored as stri
   const stored = JSON.parse((await quorate('schema get /commented/*')).out)
   expect(stored).toEqual({ type: 'string', enum: ['a//b,]', '/*c*/'] })
   for (const broken of ['{"type": "string",,}', '{} /* open'])
-    expect((await quorate('schema set /commented/* -', broken)).err).toContain('is invalid')
+    expect(await quorate('schema set /commented/* -', broken)).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('is invalid'),
+    })
+})
+
+test.each([
+  'schema set /a/* missing.json',
+  'apply /a/ - --format yaml --yes --schema missing.json',
+])('"%s" exits with 2, because its schema file is missing', async (line) => {
+  expect(await quorate(line, 'a: 1')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('missing.json'),
+  })
 })
 
 test("--schema takes a Helm chart's schema", async () => {

@@ -60,14 +60,15 @@ test('a token file may be saved on Windows', async () => {
 })
 
 test.each([
-  [[`--token-file=${folder}/none`], 1, `cannot read the token file ${folder}/none: ENOENT`],
-  [['--token-file=/dev/null'], 1, 'the token file /dev/null is empty'],
-  [['--token-file=/dev/zero'], 1, 'it is larger than 64 KiB'],
+  [[`--token-file=${folder}/none`], 2, `cannot read the token file ${folder}/none: ENOENT`],
+  [['--token-file=/dev/null'], 2, 'the token file /dev/null is empty'],
+  [['--token-file=/dev/zero'], 2, 'it is larger than 64 KiB'],
   [['--token-command=echo secret-1; exit 3'], 1, 'token command: it exited with code 3'],
   [['--token-command=head -c 70000 /dev/zero'], 1, 'it is larger than 64 KiB'],
   [['--token-command=echo secret-0', '--user=job'], 1, 'authentication failed'],
   [[...fromFile, '--token-command=true'], 2, '--token-file cannot be used with --token-command'],
   [[`--token-file=${file}`, '--user=job:secret-1'], 2, 'cannot be used with a password'],
+  [['--cacert=/dev/null'], 2, '/dev/null is empty'],
   [[`--password-file=${file}`], 2, '--password-file needs --user'],
 ])('a bad login fails without showing a secret (%#)', async (flags, code, text) => {
   const ended = await quorate(['get', 'k', ...flags])

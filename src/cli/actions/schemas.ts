@@ -3,9 +3,11 @@
 import { readFile } from 'node:fs/promises'
 import { counted, keysText } from '../../base/amounts.ts'
 import { EMPTY_KEY, type Key } from '../../base/key.ts'
+import { reasonOf } from '../../base/reason.ts'
 import { isFolderPattern, keyPattern, SCHEMA_PREFIX } from '../../base/schema-keys.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
+import { isRefusal } from '../../client/refusals.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { findInvalidSchemas, remoteCheck, schemaProblems } from '../../client/schema-check.ts'
 import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
@@ -32,14 +34,22 @@ export async function setSchema({
   input,
   flags,
 }: Invocation<readonly [string, string], { readonly force?: boolean }>): Promise<number> {
-  const file = path === '-' ? await input.rest() : await readFile(path)
-  const schema = { key: keyOf(pattern), value: Buffer.from(schemaOfFile(file)) }
+  const text = await (path === '-' ? input.rest() : readFile(path))
+    .then(schemaOfFile)
+    .catch((error: unknown) => {
+      throw new UsageError(
+        `cannot read ${path === '-' ? 'standard input' : path}: ${reasonOf(error)}`,
+      )
+    })
+  const schema = { key: keyOf(pattern), value: Buffer.from(text) }
   const settings = client.service(SettingsService)
   // etcd would store the key and check nothing, so ask first.
   const { problems, warnings } = await settings.check({ values: [schema] }).catch(explainAbsence)
   if (problems.length === 0 && warnings.length > 0 && !flags.force)
-    await refuseMistakes(pattern, String(schema.value))
-  await client.kv.put(schema)
+    await refuseMistakes(pattern, text)
+  await client.kv.put(schema).catch((error: unknown) => {
+    throw isRefusal(error, 'bad-value') ? new UsageError(reasonOf(error)) : error
+  })
   for (const warning of warnings) warn(`Warning: ${visible(warning)}`)
   const { missing } = await settings.awaitSchemas({})
   print([`Set the schema ${keyText(keyOfText(pattern))}.`])

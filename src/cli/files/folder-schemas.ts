@@ -5,6 +5,7 @@ import { grouped } from '../../base/amounts.ts'
 import { keyFromBytes, type Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { keyPattern, matchingFolder } from '../../base/schema-keys.ts'
+import { UsageError } from '../../base/usage-error.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { folderSchemas } from '../../client/schema-check.ts'
@@ -83,7 +84,7 @@ async function fileRule(folder: Key, path: string): Promise<FolderRule> {
     for (const warning of validator.warnings) warn(`Warning: ${name}: ${visible(warning)}`)
     return { name, validator, prefix: folder, folderOf: () => folder }
   } catch (error) {
-    throw new Error(`cannot use the schema ${name}: ${reasonOf(error)}`, { cause: error })
+    throw new UsageError(`cannot use the schema ${name}: ${reasonOf(error)}`, { cause: error })
   }
 }
 
