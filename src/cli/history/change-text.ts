@@ -6,6 +6,7 @@ import { keyToBytes } from '../../base/key.ts'
 import { localTime } from '../../client/local-time.ts'
 import * as pb from '../../codec/generated/historypb.ts'
 import { looksSecret, MASK } from '../../transfer/secret-names.ts'
+import { columnWidths, padded } from '../formats/columns.ts'
 import { leaseText, nameLine, quote } from '../formats/go-text.ts'
 import { jsonText } from '../formats/json.ts'
 import { textOfKey } from '../raw-text.ts'
@@ -149,14 +150,8 @@ function word(text: string): string {
 
 /** Pads the cells to `widths`, which grow as needed and carry over to the next page. */
 function aligned(rows: readonly (readonly string[])[], widths: number[]): string[] {
-  for (const row of rows) {
-    for (const [column, { length }] of row.entries()) {
-      if (length <= COLUMN_MAX) widths[column] = Math.max(widths[column] ?? 0, length)
-    }
-  }
-  const line = (row: readonly string[]): string =>
-    row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ')
-  return rows.map((row) => line(row).trimEnd())
+  columnWidths(rows, widths, COLUMN_MAX)
+  return rows.map((row) => padded(row, widths).join('  ').trimEnd())
 }
 
 export function jsonOf(change: pb.Change): string {
