@@ -73,12 +73,10 @@ function commonTests(): void {
     const path = file('old.properties', Buffer.from(`a=${bytes}`, 'latin1'))
     const apply = (...flags: string[]) => quorate('apply', '/encoded/', path, '--yes', ...flags)
     expect(await apply()).toMatchObject({ code: 2, err: expect.stringContaining('--encoding') })
-    expect(await apply('--encoding=klingon')).toMatchObject({ code: 2 })
+    expect((await apply('--encoding=klingon')).code).toBe(2)
     expect(await apply('--encoding', encoding)).toMatchObject({ code: 0 })
     file('old.properties', `\ufeffa=${text}`)
-    expect(await quorate('diff', '/encoded/', path, '--encoding', encoding)).toMatchObject({
-      code: 0,
-    })
+    expect((await quorate('diff', '/encoded/', path, '--encoding', encoding)).code).toBe(0)
     expect((await records('/encoded/')).map(({ value }) => String(value))).toEqual([text])
   })
 

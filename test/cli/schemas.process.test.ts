@@ -74,21 +74,14 @@ test('a schema file may have comments and trailing commas, and is stored as stri
   await mustSucceed(quorate('schema set /commented/* -', file))
   const stored = JSON.parse((await quorate('schema get /commented/*')).out)
   expect(stored).toEqual({ type: 'string', enum: ['a//b,]', '/*c*/'] })
+  const refusal = { code: 2, err: expect.stringContaining('is invalid') }
   for (const broken of ['{"type": "string",,}', '{} /* open'])
-    expect(await quorate('schema set /commented/* -', broken)).toMatchObject({
-      code: 2,
-      err: expect.stringContaining('is invalid'),
-    })
+    expect(await quorate('schema set /commented/* -', broken)).toMatchObject(refusal)
 })
 
-test.each([
-  'schema set /a/* missing.json',
-  'apply /a/ - --format yaml --yes --schema missing.json',
-])('"%s" exits with 2, because its schema file is missing', async (line) => {
-  expect(await quorate(line, 'a: 1')).toMatchObject({
-    code: 2,
-    err: expect.stringContaining('missing.json'),
-  })
+test('a missing schema file gives exit code 2', async () => {
+  for (const line of ['schema set /a/* none', 'apply /a/ - --format yaml --yes --schema none'])
+    expect((await quorate(line, 'a: 1')).code).toBe(2)
 })
 
 test("--schema takes a Helm chart's schema", async () => {

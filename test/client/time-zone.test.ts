@@ -33,8 +33,5 @@ it.each([
   const file = join(await temporaryDirectory(), 'localtime')
   writeFileSync(file, `TZif2\0\0\n${rule}\n`)
   vi.stubEnv('TZ', ofNode)
-  expect([systemZone(undefined, file)?.(JULY), systemZone(`:${file}`, file)?.(JULY)]).toEqual([
-    offset,
-    offset,
-  ])
+  for (const tz of [undefined, `:${file}`]) expect(systemZone(tz, file)?.(JULY)).toBe(offset)
 })

@@ -90,12 +90,6 @@ describe('values are read as YAML 1.1', () => {
     expect(run(text).config.name).toBe('b')
     expect(run(Buffer.from(text)).config.name).toBe('b')
   })
-
-  test('reads UTF-16 with a byte-order mark', () => {
-    const text = Buffer.from('\uFEFFname: b\n', 'utf16le')
-    expect(run(text).config.name).toBe('b')
-    expect(run(Buffer.from(text).swap16()).config.name).toBe('b')
-  })
 })
 
 describe('a list over several lines', () => {

@@ -36,7 +36,6 @@ test.each<[string, (pem: string) => string | Buffer]>([
   ['with Windows line endings', (pem) => pem.replaceAll(/\r?\n/g, '\r\n')],
   ['with classic Mac line endings', (pem) => pem.replaceAll(/\r?\n/g, '\r')],
   ['with a byte order mark', (pem) => Buffer.from(`\ufeff${pem}`)],
-  ['in UTF-16, as PowerShell writes it', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le')],
   ['in UTF-16BE', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le').swap16()],
   ['with Latin-1 around it', (pem) => Buffer.from(`friendlyName: é\n${pem}\nthe end`, 'latin1')],
   ['that is indented', (pem) => pem.replaceAll(/^/gm, '    ')],

@@ -67,15 +67,12 @@ test("names the line of a closing bracket in its key's column", () => {
 test("reads the dump of Consul's HTTP API, without its folders and held keys", () => {
   const dump = [
     { Key: 'app/', Flags: 0, Value: null },
-    { Key: 'app/port', Flags: 0, Value: btoa('80'), Session: '' },
-    { Key: 'app/empty', Flags: 0, Value: null },
+    { Key: 'app/a', Flags: 0, Value: btoa('80'), Session: '' },
+    { Key: 'app/b', Flags: 0, Value: null },
     { Key: 'app/leader', Flags: 0, Value: btoa('n1'), Session: 'adf4238a' },
   ]
   const keys = json(JSON.stringify(dump))
-  expect(keys.entries).toEqual([
-    { key: 'app/port', value: '80' },
-    { key: 'app/empty', value: '' },
-  ])
+  expect(keys.entries.map(({ key, value }) => `${key}=${value}`)).toEqual(['app/a=80', 'app/b='])
   expect(keys.leased).toEqual(['app/leader'])
   expect(() => json('[{"Key": "a", "Value": "b"}]')).toThrow('a string "value", not "Value"')
 })

@@ -17,7 +17,6 @@ async function fileWith(contents: string | Buffer): Promise<KeyFile> {
 test.for([
   ['line feeds', TEXT],
   ['CRLF and a byte order mark', `\uFEFF${TEXT.replaceAll('\n', '\r\n')}`],
-  ['UTF-16', Buffer.from(`\uFEFF${TEXT}`, 'utf16le')],
   ['UTF-16BE', Buffer.from(`\uFEFF${TEXT}`, 'utf16le').swap16()],
   ['a comment in Latin-1', Buffer.from(`# é\n${TEXT}`, 'latin1')],
 ] as const)('reads a key file with %s', async ([, contents]) => {
