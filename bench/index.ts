@@ -8,6 +8,8 @@ import { benchContinuous, continuousTable } from './backup/continuous-backup.ts'
 import { benchFilled, filledTable } from './control-plane/filled.ts'
 import { benchControlPlane, controlPlaneTable } from './control-plane/scenario.ts'
 import { benchEtcdTool } from './etcd-tool/rows.ts'
+import { benchFeatures } from './features/scenario.ts'
+import { featuresTable } from './features/summary.ts'
 import { benchCatchUp, catchUpTable } from './lifecycle/catch-up.ts'
 import { benchFailOver, failOverTable } from './lifecycle/fail-over.ts'
 import { allLevelOff, growthTables } from './growth/levels.ts'
@@ -59,6 +61,11 @@ const benchmarks: Readonly<
   async 'ordinary-day'(targets, options) {
     const samples = await benchOrdinaryDay(targets, options)
     return { samples, text: ordinaryDayTable(targets, samples) }
+  },
+  async features(targets, options) {
+    const rows = await benchFeatures(targets, options)
+    if (rows.some(({ faults }) => faults.length > 0)) process.exitCode = 1
+    return { samples: rows, text: featuresTable(rows, options) }
   },
   async put(targets, options) {
     const samples = await benchPut(targets, options)

@@ -34,12 +34,14 @@ export interface Options {
   readonly warmUpSeconds: number
   readonly valueBytes: number
   readonly keys: number
+  /** The seed of the inputs of features. */
+  readonly seed: number
   readonly connections: number | undefined
   readonly workers: number | undefined
   readonly only: 'quorate' | 'etcd' | undefined
   /** The groups of `all` to measure. Empty means every group. */
   readonly groups: readonly string[]
-  /** Matches the names of the rows of etcd's tool to measure. */
+  /** Matches the names of the rows to measure. */
   readonly rowPattern: RegExp
   /** The storms to run. Empty means every storm. */
   readonly storms: readonly string[]
@@ -92,6 +94,7 @@ npm run bench -- NAME [options]    run one of these:
   put            256-byte values to random keys out of 100,000
   range          a linearizable get, a serializable get, and a prefix of 100 keys
   txn            a compare that holds with a put, and a mix of four gets to one put
+  features       each command, client call and route at two sizes; checks how they grow
   list           10,000 objects of 10 KiB in pages of 500, beside 1,000 watches
   lease          keep-alives of 10,000 leases
   watch-fanout   events of one key to 1, 100 and 1,000 watchers
@@ -122,14 +125,16 @@ npm run bench -- NAME [options]    run one of these:
   --seconds 5            length of one measurement (soak: 1500; storm: 10; control-plane: 10, four times for each rate)
   --warm-up 3            unmeasured seconds before it (four times as long for a single client)
   --value-bytes 256      size of a value
-  --keys 100000          key space (responsive: 200000; lease: 10000; size, backup, continuous: 1000000)
+  --keys 100000          key space (responsive: 200000; lease: 10000; size, backup, continuous: 1000000;
+                         features: the large size, of which the usual one is a tenth)
   --connections N        connections for all clients (default: one each, at most 32)
   --workers N            threads of the load generator (default: 1 below 16 clients, else 2)
   --only quorate|etcd    measure only one side
   --only ROWS            (all) measure only these rows; may be repeated:
                          ${groupNames.slice(0, 7).join(', ')},
                          ${groupNames.slice(7).join(', ')}
-  --rows PATTERN         (etcd-tool) measure only the rows whose names match
+  --rows PATTERN         (etcd-tool, features) measure only the rows whose names match
+  --seed 1               (features) the seed of the keys and values
   --storm NAMES          (storm) run only these, separated by commas:
                          ${stormNames.slice(0, 6).join(', ')},
                          ${stormNames.slice(6, 11).join(', ')},
@@ -167,6 +172,7 @@ export function parseOptions(args: readonly string[]): Options {
       'warm-up': { type: 'string', default: '3' },
       'value-bytes': { type: 'string', default: '256' },
       keys: { type: 'string' },
+      seed: { type: 'string', default: '1' },
       connections: { type: 'string' },
       workers: { type: 'string' },
       only: { type: 'string', multiple: true, default: [] },
@@ -204,6 +210,7 @@ export function parseOptions(args: readonly string[]): Options {
     warmUpSeconds: positive('--warm-up', values['warm-up']),
     valueBytes: positive('--value-bytes', values['value-bytes']),
     keys: positive('--keys', values.keys ?? '100000'),
+    seed: positive('--seed', values.seed),
     connections: optional('--connections', values.connections),
     workers: optional('--workers', values.workers),
     // A benchmark's default side comes before the user's arguments, so the last one wins.

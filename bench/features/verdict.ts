@@ -1,0 +1,34 @@
+/** Judges how a row's CPU time grows. The client and the server must each pass. */
+
+import type { Reach } from './job.ts'
+import type { Sample } from './sample.ts'
+
+export interface Growth {
+  readonly reach: Reach
+  readonly usual: Sample
+  /** With ten times as much of all data. */
+  readonly large: Sample
+  /** With the usual data, among ten times as many other keys. Only for the reach `part`. */
+  readonly crowded?: Sample | undefined
+}
+
+const WORK_LIMIT = 15
+const UNTOUCHED_LIMIT = 2
+/** A difference below this says more about the machine's caches than about the job. */
+const NOISE_MS = 0.5
+
+/** Returns a sentence for each limit that the row exceeds. */
+export function faultsOf({ reach, usual, large, crowded }: Growth): string[] {
+  const exceeding = (sample: Sample | undefined, limit: number, cause: string): string[] =>
+    (['client', 'server'] as const).flatMap((side) => {
+      const [before, after] = [usual[side].cpuMs, sample?.[side].cpuMs ?? 0]
+      if (after <= before * limit + NOISE_MS) return []
+      return `the ${side} takes ${(after / before).toFixed(1)} times as long ${cause}`
+    })
+  const untouched = 'with data that the job does not touch'
+  if (reach === 'none') return exceeding(large, UNTOUCHED_LIMIT, untouched)
+  return [
+    ...exceeding(large, WORK_LIMIT, 'for 10 times the work'),
+    ...exceeding(crowded, UNTOUCHED_LIMIT, untouched),
+  ]
+}
