@@ -70,7 +70,6 @@ function environmentOf({ endpoint, spareEndpoint, folder, variables }: Site) {
   return cleanEnvironment({
     ...variables,
     ETCDCTL_ENDPOINTS: endpoint,
-    ETCDCTL_COMMAND_TIMEOUT: '10m',
     SERVER: endpoint,
     SPARE: spareEndpoint,
     // Contexts stay out of the user's own.

@@ -14,6 +14,8 @@ import { untilAtRest } from './meter.ts'
 /** `large` has ten times the `usual` data. `crowded` has the usual data, and many other keys. */
 export type StoreKind = 'usual' | 'large' | 'crowded'
 
+const PATIENCE = '--command-timeout=10m'
+
 export class Stores {
   readonly #options: Options
   readonly #clusters: ServerCluster[] = []
@@ -78,7 +80,7 @@ export class Stores {
 /** etcdctl and etcdutl lie beside etcd, or are in the PATH as it is. */
 function programsOf({ kind, entry }: Target): Store['programs'] {
   const ours = [process.execPath, resolve(entry)]
-  if (kind === 'quorate') return { online: ours, offline: ours }
+  if (kind === 'quorate') return { online: [...ours, PATIENCE], offline: ours }
   const beside = (name: string): string => (entry.includes('/') ? resolve(entry, '..', name) : name)
-  return { online: [beside('etcdctl')], offline: [beside('etcdutl')] }
+  return { online: [beside('etcdctl'), PATIENCE], offline: [beside('etcdutl')] }
 }
