@@ -8,6 +8,7 @@ import { createRequire } from 'node:module'
 import type * as Yaml from 'js-yaml'
 import { reasonOf } from '../base/reason.ts'
 import { textOfFile } from '../transfer/file-text.ts'
+import { withLenientBrackets } from '../transfer/yaml-brackets.ts'
 import { nearestFlag } from './command-line.ts'
 import { isFlagName } from './flags.ts'
 import { SECURITY_FLAGS } from './flags/security-flags.ts'
@@ -112,10 +113,8 @@ function parseYaml(content: string | Buffer): ParsedYaml {
   try {
     // Text that is copied from a web page has no-break spaces.
     const text = textOfFile(Buffer.from(content)).replaceAll('\u00a0', ' ')
-    const documents = yaml.loadAll(text, {
-      schema: schemaOf(yaml),
-      json: true,
-    })
+    const options = { schema: schemaOf(yaml), json: true }
+    const documents = withLenientBrackets(text, (one) => yaml.loadAll(one, options))
     return { ok: true, settings: documents.find((one) => one !== null) ?? null }
   } catch (error) {
     if (!(error instanceof yaml.YAMLException && error.mark))

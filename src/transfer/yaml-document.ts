@@ -4,6 +4,7 @@
  */
 
 import { CORE_SCHEMA, loadAll, mergeTag } from 'js-yaml'
+import { withLenientBrackets } from './yaml-brackets.ts'
 
 const SCHEMA = CORE_SCHEMA.withTags(mergeTag)
 
@@ -13,7 +14,7 @@ const SCHEMA = CORE_SCHEMA.withTags(mergeTag)
  */
 export function parseYamlDocument(text: string, limits?: { readonly maxDepth: number }): unknown {
   if (text.trim() === '') throw new Error('expected a document, but the input is empty')
-  const documents = loadAll(text, { schema: SCHEMA, ...limits })
+  const documents = withLenientBrackets(text, (one) => loadAll(one, { schema: SCHEMA, ...limits }))
   const [first = null, second] = documents.filter((document) => document !== null)
   if (second !== undefined) throw new Error('expected a single document, but found more')
   return first

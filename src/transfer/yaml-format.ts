@@ -16,6 +16,7 @@ import { IN_YAML, ODD_SPACE, refuseOddSpace, withOddSpaceHint } from './odd-spac
 import { refusePlaceholder } from './placeholders.ts'
 import { checkDocumentCount, isCondition, mergeProfiles, soleDocument } from './spring-profiles.ts'
 import { keysOfTree, NODES_MAX, TreeBuilder, TreeWalk, type Tree } from './value-tree.ts'
+import { withLenientBrackets } from './yaml-brackets.ts'
 
 const { EVENT_ID } = yaml
 /** These tags change nothing, because every value is stored as it was typed. */
@@ -51,11 +52,12 @@ function documentsOf(roots: readonly Tree[]): FileKeys[] {
   })
 }
 
-function treesOf(text: string): readonly Tree[] {
+function treesOf(source: string): readonly Tree[] {
+  const { text, events } = eventsOf(source)
   const builder = new TreeBuilder()
   const anchors = new Map<string, Tree>()
   const lineAt = lineFinder(text)
-  for (const event of consumed(eventsOf(text))) {
+  for (const event of consumed(events)) {
     if (event.type === EVENT_ID.POP) builder.close()
     if (event.type === EVENT_ID.POP || event.type === EVENT_ID.DOCUMENT) continue
     const anchor = text.slice(event.anchorStart, event.anchorEnd)
@@ -104,14 +106,18 @@ function placeOf(text: string, start: number, end: number): keyof typeof IN_YAML
   return ITEM_START.test(text) ? 'item' : 'afterName'
 }
 
-function eventsOf(text: string): yaml.Event[] {
+/** The events' offsets refer to the returned text. */
+function eventsOf(source: string): { text: string; events: yaml.Event[] } {
   try {
-    return yaml.parseEvents(text, { maxDepth: countingDepthLimit() })
+    return withLenientBrackets(source, (text) => ({
+      text,
+      events: yaml.parseEvents(text, { maxDepth: countingDepthLimit() }),
+    }))
   } catch (error) {
     if (!(error instanceof yaml.YAMLException)) throw error
     const { reason, mark } = error
     if (mark) refusePlaceholder(mark.buffer, mark.position, mark.line + 1)
-    throw new FileError(withOddSpaceHint(reason, text), mark && mark.line + 1)
+    throw new FileError(withOddSpaceHint(reason, source), mark && mark.line + 1)
   }
 }
 

@@ -310,6 +310,12 @@ test('ignores the empty documents of a YAML value', async () => {
   expect(config.value).toEqual({ 'a.yaml': { n: 1 }, 'b.yaml': null })
 })
 
+test('parses a YAML value with a closing bracket in the column of its key, as schemas do', async () => {
+  const { options } = await setUp({ '/c/a.yaml': 'test: [\n  x,\n]\n' })
+  await using config = await watchConfig('/c', options)
+  expect(config.value).toEqual({ 'a.yaml': { test: ['x'] } })
+})
+
 test('backs off, and reports once, when the server cancels every watch', async () => {
   const timesMs: number[] = []
   const endpoints = await mockMember((method, stream) => {

@@ -52,11 +52,6 @@ export const EXCEPTIONS: readonly Exception[] = [
     covers: ({ question }) => /a\.properties.* in Latin-1: .*[^\0-\x7f]/.test(question),
   },
   {
-    name: 'a closing bracket in YAML needs an indent',
-    reason: 'The repair parsed a file again for each such bracket, and gave up on large files.',
-    covers: ({ question }) => question.includes('unindented: ['),
-  },
-  {
     name: 'apply refuses a source without keys',
     reason: 'The output of a program that had failed looked like a deployment.',
     covers: ({ kind, path, now }) =>

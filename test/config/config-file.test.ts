@@ -153,3 +153,8 @@ test('an invalid file is refused in one sentence', () => {
     `invalid value "x" for max-txn-ops in ${FILE}: expected a whole number`,
   )
 })
+
+test("a list may close in its key's column, as in etcd's sample file", () => {
+  const listed = run('log-outputs: [\n  stderr,\n  a.log\n]\n')
+  expect(listed).toEqual(run('log-outputs: [stderr, a.log]'))
+})

@@ -59,9 +59,10 @@ test('warns of a slash in a name and of null, but not of their safe forms', () =
   expect(yaml(`notes: '{"a/b": 1}'\ndb: on\ndb/host: a\n/c: "null"`).warnings).toEqual([])
 })
 
-test("names the line of a closing bracket in its key's column", () => {
-  expect(valuesOf(yaml('a: [\n  x,\n ]\n'))).toEqual(['["x"]'])
-  expect(() => yaml('a: [\n  x,\n]\n')).toThrow('line 3: deficient indentation')
+test("takes a closing bracket in its key's column, and changes no text", () => {
+  const file = 'a:\n  test: [\n    x,\n  ]\nb: {\n  c: 1\n}\nd: |\n  [\n  ]\n'
+  expect(valuesOf(yaml(file))).toEqual(['["x"]', '1', '[\n]\n'])
+  expect(() => yaml('a: [\n  x,\nb: 1\n')).toThrow('line 3: deficient indentation')
 })
 
 test("reads the dump of Consul's HTTP API, without its folders and held keys", () => {

@@ -7,6 +7,7 @@ import type { WireRange } from '../../client/key-pages.ts'
 import type { Permission } from '../../codec/generated/authpb.ts'
 import { toArray, toText } from '../../transfer/byte-text.ts'
 import { FileError } from '../../transfer/file-keys.ts'
+import { withLenientBrackets } from '../../transfer/yaml-brackets.ts'
 import { ACCESS_NAMES, byRange, type Rights, type UserRights } from './rights.ts'
 
 const SCHEMA = yaml.CORE_SCHEMA.withTags(yaml.realMapTag, yaml.binaryTag, yaml.mergeTag)
@@ -64,7 +65,7 @@ export function rightsOfFile(text: string): Rights {
 
 function documentOf(text: string): unknown {
   try {
-    const all = yaml.loadAll(text, { schema: SCHEMA })
+    const all = withLenientBrackets(text, (one) => yaml.loadAll(one, { schema: SCHEMA }))
     const [document, second] = all.filter((one) => one !== null)
     if (second !== undefined) throw new FileError('the file must have one document')
     return document
