@@ -1,7 +1,7 @@
 /** Explains why a server could not be reached. */
 
 import type { PeerCertificate } from 'node:tls'
-import { REFUSED } from './diagnosis/facts.ts'
+import { REFUSED } from './refusals.ts'
 import type { DialOptions, FlagNames } from './dial-options.ts'
 
 const GLOBAL_FLAGS: FlagNames = { endpoints: '--endpoints', prefix: '--' }

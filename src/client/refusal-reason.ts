@@ -5,7 +5,7 @@
 
 import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
-import { REFUSED } from './diagnosis/facts.ts'
+import { REFUSED } from './refusals.ts'
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
 const SETTINGS_TYPE = 4

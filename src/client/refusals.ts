@@ -3,6 +3,9 @@
  * to several errors. Every other decision uses a code or a field.
  */
 
+/** Part of the reason if a running member has no room for this client. */
+export const REFUSED = 'refused the connection'
+
 /** Names and texts are those of `src/server/errors.ts`. */
 export const REFUSAL_TEXTS = {
   'auth-failed': 'etcdserver: authentication failed, invalid user ID or password',

@@ -10,8 +10,6 @@ export type Seen<Value> =
 
 /** The reason for a request that was sent, but timed out. */
 export const TIMED_OUT = 'no response in time'
-/** Part of the reason if a running member has no room for this client. */
-export const REFUSED = 'refused the connection'
 
 export interface ClusterFacts {
   /** Milliseconds since 1970. */

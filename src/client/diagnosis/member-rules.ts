@@ -2,9 +2,8 @@
 
 import { grouped } from '../../base/amounts.ts'
 import { isTooOld, RELEASE_GAP_ADVICE } from '../../base/release-gap.ts'
-import { isRefusal } from '../refusals.ts'
+import { isRefusal, REFUSED } from '../refusals.ts'
 import {
-  REFUSED,
   TIMED_OUT,
   type ClusterFacts,
   type FollowerFacts,
