@@ -55,7 +55,7 @@ const CHUNKS = [
     name: 'codec',
     test: /\/src\/(codec\/generated\/etcdserverpb|rpc\/status)\.ts$/,
   },
-  { name: 'client', test: /\/src\/client\/(etcd-client|no-room)\.ts$/ },
+  { name: 'client', test: /\/src\/client\/(etcd-client|errors\/no-room)\.ts$/ },
   { name: 'cli', test: /\/src\/cli\/(dispatch|actions\/keys)\.ts$/ },
   // Without this, the search for a byte order mark would share a file with all of --encoding.
   { name: 'byte-order-mark', test: /\/@exodus\/bytes\/fallback\/encoding\.api\.js$/ },

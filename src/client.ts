@@ -5,14 +5,14 @@
  *     await db.withLock('/locks/report', ({ signal }) => sendReport(signal))
  */
 
-import type { AnyKey } from './client/cluster-address.ts'
+import type { AnyKey } from './client/transport/cluster-address.ts'
 import { openClient } from './client/library/client-assembly.ts'
 import { refuseExtra } from './client/library/option-check.ts'
 import type { Client, ConnectOptions } from './client/library/types.ts'
-import { MONOTONIC_CLOCK } from './client/locks/alarm-clock.ts'
+import { MONOTONIC_CLOCK } from './client/time/alarm-clock.ts'
 
-export { ClientError, type ClientErrorCode } from './client/client-error.ts'
-export type { AnyKey, ClientTlsOptions, IdentityToken } from './client/cluster-address.ts'
+export { ClientError, type ClientErrorCode } from './client/errors/client-error.ts'
+export type { AnyKey, ClientTlsOptions, IdentityToken } from './client/transport/cluster-address.ts'
 export type * from './client/library/types.ts'
 export { watchConfig } from './client/settings/watch-config.ts'
 export type { ConfigOptions, ConfigSchema, WatchedConfig } from './client/settings/config-types.ts'

@@ -15,7 +15,7 @@ import { pointFile, randomId } from '../../src/backup/chain/chain-names.ts'
 import { LogWriter } from '../../src/backup/continuous/log-writer.ts'
 import { FolderStore } from '../../src/backup/stores/folder-store.ts'
 import { SYSTEM_CLOCK } from '../../src/backup/system-clock.ts'
-import type { RevisionSlice } from '../../src/client/revision-feed.ts'
+import type { RevisionSlice } from '../../src/client/watches/revision-feed.ts'
 import {
   decodeRangeResponse,
   encodeRangeRequest,

@@ -7,7 +7,7 @@ import type {
   FeedOptions,
   FeedPosition,
   RevisionSlice,
-} from '../client/revision-feed.ts'
+} from '../client/watches/revision-feed.ts'
 import type { Position } from './chain/position.ts'
 
 export interface BackupSource {

@@ -1,6 +1,6 @@
 /** The machine's clock, for backups outside the simulator. */
 
-import { sleep } from '../client/signals.ts'
+import { sleep } from '../client/time/signals.ts'
 import type { BackupClock } from './ports.ts'
 
 export const SYSTEM_CLOCK: BackupClock = {

@@ -3,8 +3,8 @@
 import { CommanderError, type Command } from 'commander'
 import { reasonOf } from '../base/reason.ts'
 import { UsageError } from '../base/usage-error.ts'
-import { SPACE_ADVICE, STANDBY_SPACE_ADVICE } from '../client/no-room.ts'
-import { REFUSAL_TEXTS } from '../client/refusals.ts'
+import { SPACE_ADVICE, STANDBY_SPACE_ADVICE } from '../client/errors/no-room.ts'
+import { REFUSAL_TEXTS } from '../client/errors/refusals.ts'
 import { visible } from '../config/texts.ts'
 import { warn } from './output.ts'
 

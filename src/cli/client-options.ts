@@ -1,9 +1,9 @@
 /** Turns the connection flags into the options of a client. */
 
 import { UsageError } from '../base/usage-error.ts'
-import type { DialTls } from '../client/dial-options.ts'
+import type { DialTls } from '../client/transport/dial-options.ts'
 import type { ClientOptions } from '../client/etcd-client.ts'
-import { DEFAULT_KEEPALIVE } from '../client/keepalive.ts'
+import { DEFAULT_KEEPALIVE } from '../client/transport/keepalive.ts'
 import type { RenewalLogger } from '../tls/renewed-files.ts'
 import { Input } from './input.ts'
 import { warn } from './output.ts'
@@ -142,7 +142,7 @@ async function tlsOf(flags: ClientFlags): Promise<DialTls | undefined> {
     const isPlain = tls.rejectUnauthorized && !checksDomain && flags.insecureTransport !== false
     return isPlain ? undefined : tls
   }
-  const { clientCredentials } = await import('../client/client-tls.ts')
+  const { clientCredentials } = await import('../client/transport/client-tls.ts')
   return { ...tls, credentials: clientCredentials(cacert, cert, key, RENEWALS) }
 }
 

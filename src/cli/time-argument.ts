@@ -1,8 +1,8 @@
 /** Parses the TIME of `--at` and `--since`, and shows the user how it was understood. */
 
 import { InvalidArgumentError } from 'commander'
-import { instantText, localZone } from '../client/local-time.ts'
-import { namedZone, type TimeZone } from '../client/time-zone.ts'
+import { instantText, localZone } from '../client/time/local-time.ts'
+import { namedZone, type TimeZone } from '../client/time/time-zone.ts'
 import { daysAsHours, parseDurationMs } from '../config/durations.ts'
 import { warn } from './output.ts'
 

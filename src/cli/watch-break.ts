@@ -1,7 +1,7 @@
 /** The note that a watching command prints when it loses its member, or is refused by it. */
 
 import { reasonOf } from '../base/reason.ts'
-import { isRefusal } from '../client/refusals.ts'
+import { isRefusal } from '../client/errors/refusals.ts'
 import { warn } from './output.ts'
 
 export function reportBreak(error: unknown): void {

@@ -1,8 +1,8 @@
 /** Calls each server separately, as `quorate status` and `quorate health` do. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { connectionReason, DialError } from './dial-errors.ts'
-import { placeOf, type EndpointAddress } from './endpoint-address.ts'
+import { connectionReason, DialError } from './transport/dial-errors.ts'
+import { placeOf, type EndpointAddress } from './transport/endpoint-address.ts'
 import { EtcdClient, type ClientOptions } from './etcd-client.ts'
 
 /** One server's response, or the reason why there is none. */

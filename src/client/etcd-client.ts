@@ -20,18 +20,23 @@ import {
   type OutgoingCall,
   type MessageLimits,
   type Ticket,
-} from './client-call.ts'
-import { ClientConnection } from './connection.ts'
-import type { DialOptions } from './dial-options.ts'
-import { Dialer } from './dial.ts'
-import type { Keepalive } from './keepalive.ts'
+} from './transport/client-call.ts'
+import { ClientConnection } from './transport/connection.ts'
+import type { DialOptions } from './transport/dial-options.ts'
+import { Dialer } from './transport/dial.ts'
+import type { Keepalive } from './transport/keepalive.ts'
 import { isAccepted, logIn, type UserPassword } from './login.ts'
-import { explainMemoryStop } from './memory-stop-errors.ts'
-import { isRefusal } from './refusals.ts'
-import { retrying } from './retries.ts'
-import { commandRule, isMemberFailure, isStaleLogin, type CallRule } from './retry-policy.ts'
-import { forwardAborts, onAbort, unlessAborted } from './signals.ts'
-import { stubOf, type Channel, type ServiceMethods, type Stub } from './stubs.ts'
+import { explainMemoryStop } from './retries/memory-stop-errors.ts'
+import { isRefusal } from './errors/refusals.ts'
+import { retrying } from './retries/retries.ts'
+import {
+  commandRule,
+  isMemberFailure,
+  isStaleLogin,
+  type CallRule,
+} from './retries/retry-policy.ts'
+import { forwardAborts, onAbort, unlessAborted } from './time/signals.ts'
+import { stubOf, type Channel, type ServiceMethods, type Stub } from './transport/stubs.ts'
 
 export interface ClientOptions extends DialOptions {
   readonly user: UserPassword | undefined

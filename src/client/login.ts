@@ -1,11 +1,11 @@
 /** Logs a client in. One token serves all its calls and connections, until a server refuses it. */
 
 import { AuthService, KVService } from '../codec/generated/etcdserverpb.ts'
-import type { CallOptions, Ticket } from './client-call.ts'
-import type { ClientConnection } from './connection.ts'
-import { isRefusal } from './refusals.ts'
-import { isMemberFailure } from './retry-policy.ts'
-import { startLimit } from './time-limit.ts'
+import type { CallOptions, Ticket } from './transport/client-call.ts'
+import type { ClientConnection } from './transport/connection.ts'
+import { isRefusal } from './errors/refusals.ts'
+import { isMemberFailure } from './retries/retry-policy.ts'
+import { startLimit } from './time/time-limit.ts'
 
 export interface UserPassword {
   /** May be empty if the password is an identity token, which names its user. */

@@ -2,8 +2,8 @@
 
 import type { RevisionAtRequestInput, RevisionAtResponse } from '../codec/generated/historypb.ts'
 import { STATUS } from '../rpc/status.ts'
-import { hasCode } from './client-call.ts'
-import { ClientError } from './client-error.ts'
+import { hasCode } from './transport/client-call.ts'
+import { ClientError } from './errors/client-error.ts'
 
 const REFUSAL =
   'nothing was written: this server cannot store a message, because it is etcd or Quorate 0.11.0 ' +

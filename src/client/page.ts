@@ -3,9 +3,9 @@
 import { request } from 'node:http'
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { hangUpReason } from './dial-errors.ts'
+import { hangUpReason } from './transport/dial-errors.ts'
 import type { ClientOptions } from './etcd-client.ts'
-import { visit } from './endpoint-route.ts'
+import { visit } from './transport/endpoint-route.ts'
 
 export interface Page {
   readonly status: number

@@ -3,7 +3,7 @@
  * to a new data directory, so the files that they name are read later, if at all.
  */
 
-import type { Keepalive } from '../client/keepalive.ts'
+import type { Keepalive } from '../client/transport/keepalive.ts'
 import { timerMs } from './durations.ts'
 import type { Settings } from './flags.ts'
 

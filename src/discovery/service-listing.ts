@@ -3,7 +3,7 @@
 import { keyFromText, ZERO_KEY, type Key } from '../base/key.ts'
 import { endOfPrefix } from '../base/key-range.ts'
 import { isMarkKey, markedKey } from '../base/mark-keys.ts'
-import type { WireRange } from '../client/key-pages.ts'
+import type { WireRange } from '../client/reads/key-pages.ts'
 import type { Namespace } from '../client/library/namespace.ts'
 import type { RangeRequestInput, RangeResponse } from '../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue } from '../codec/generated/mvccpb.ts'

@@ -1,8 +1,8 @@
 /** Reads and watches keys for an HTTP route, with the permissions of the request's caller. */
 
 import type { Logger } from '../base/ports.ts'
-import type { WireRange } from '../client/key-pages.ts'
-import { isStaleLogin } from '../client/retry-policy.ts'
+import type { WireRange } from '../client/reads/key-pages.ts'
+import { isStaleLogin } from '../client/retries/retry-policy.ts'
 import {
   AuthService,
   decodeAuthenticateResponse,

@@ -1,7 +1,7 @@
 /** Walks every section of both clusters side by side and makes the target match the source. */
 
 import type { Key } from '../base/key.ts'
-import { keyPages, type KeyPages } from '../client/key-pages.ts'
+import { keyPages, type KeyPages } from '../client/reads/key-pages.ts'
 import { compareKeys } from './differences.ts'
 import { isPositionKey, type CopyPosition } from './position-key.ts'
 import type { SessionParts } from './options.ts'

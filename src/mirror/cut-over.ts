@@ -1,10 +1,10 @@
 /** The last step of an import: once both sides are equal, copies the leases and users. */
 
 import type { Key } from '../base/key.ts'
-import { CallError, hasCode } from '../client/client-call.ts'
+import { CallError, hasCode } from '../client/transport/client-call.ts'
 import type { EtcdClient } from '../client/etcd-client.ts'
-import { isRefusal } from '../client/refusals.ts'
-import { isTemporary } from '../client/retry-policy.ts'
+import { isRefusal } from '../client/errors/refusals.ts'
+import { isTemporary } from '../client/retries/retry-policy.ts'
 import { STATUS } from '../rpc/status.ts'
 import { carryLeases } from './leases.ts'
 import type { CarriedUsers, CutoverSummary, SessionParts } from './options.ts'

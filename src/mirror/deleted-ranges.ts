@@ -5,8 +5,8 @@
  */
 
 import { ZERO_KEY, type Key } from '../base/key.ts'
-import type { WireRange } from '../client/key-pages.ts'
-import { isRefusal } from '../client/refusals.ts'
+import type { WireRange } from '../client/reads/key-pages.ts'
+import { isRefusal } from '../client/errors/refusals.ts'
 import { decodeKeyValue } from '../codec/generated/mvccpb.ts'
 import { POSITION_PREFIX } from '../discovery/datacenters.ts'
 import type { SourceStep } from './backlog.ts'

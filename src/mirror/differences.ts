@@ -9,7 +9,7 @@
  */
 
 import type { Key } from '../base/key.ts'
-import { type KeyPages, PageCursor } from '../client/key-pages.ts'
+import { type KeyPages, PageCursor } from '../client/reads/key-pages.ts'
 import type { KeyValue } from '../codec/generated/mvccpb.ts'
 
 /** A change without a value is a deletion. */

@@ -2,9 +2,9 @@
 
 import type { Key } from '../base/key.ts'
 import type { EtcdClient } from '../client/etcd-client.ts'
-import { listLeases } from '../client/lease-queries.ts'
-import { isRefusal } from '../client/refusals.ts'
-import { onlyAnswer } from '../client/client-call.ts'
+import { listLeases } from '../client/leases/lease-queries.ts'
+import { isRefusal } from '../client/errors/refusals.ts'
+import { onlyAnswer } from '../client/transport/client-call.ts'
 import type { TargetWriter } from './target-writer.ts'
 
 const CALLS_AT_ONCE = 32

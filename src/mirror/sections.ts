@@ -6,7 +6,7 @@
 import { endOfPrefix } from '../base/key-range.ts'
 import { ZERO_KEY, type Key } from '../base/key.ts'
 import { UsageError } from '../base/usage-error.ts'
-import type { WireRange } from '../client/key-pages.ts'
+import type { WireRange } from '../client/reads/key-pages.ts'
 import { ALL_DATACENTERS, datacenterOfPrefix } from '../discovery/datacenters.ts'
 import { SERVICE_PREFIX } from '../discovery/dns-name.ts'
 import { CHECKS, COPIED_CHECKS, COPIES } from '../discovery/service-keys.ts'

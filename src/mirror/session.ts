@@ -2,8 +2,8 @@
 
 import { keysText } from '../base/amounts.ts'
 import type { Key } from '../base/key.ts'
-import { currentRevision } from '../client/revision-feed.ts'
-import { watchOnce } from '../client/watch.ts'
+import { currentRevision } from '../client/watches/revision-feed.ts'
+import { watchOnce } from '../client/watches/watch.ts'
 import { Backlog } from './backlog.ts'
 import { copySections, type CopiedPage } from './copy.ts'
 import { carryUsers, cutOver, type EqualState } from './cut-over.ts'

@@ -1,6 +1,6 @@
 /** Turns the source's watch responses into changes, with keys renamed for the target. */
 
-import { CallError } from '../client/client-call.ts'
+import { CallError } from '../client/transport/client-call.ts'
 import type { WatchResponse } from '../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType } from '../codec/generated/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'

@@ -22,7 +22,7 @@ import {
   type Section,
 } from './sections.ts'
 import { TargetWriter } from './target-writer.ts'
-import { hasCode } from '../client/client-call.ts'
+import { hasCode } from '../client/transport/client-call.ts'
 import { STATUS } from '../rpc/status.ts'
 
 /**

@@ -6,7 +6,7 @@
 
 import { inBatches } from '../base/batches.ts'
 import type { Key } from '../base/key.ts'
-import { isRefusal } from '../client/refusals.ts'
+import { isRefusal } from '../client/errors/refusals.ts'
 import {
   Compare_CompareTarget as CompareTarget,
   type CompareInput,

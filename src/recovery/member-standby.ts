@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Logger } from '../base/ports.ts'
 import { reasonOf } from '../base/reason.ts'
-import { clientCredentials } from '../client/client-tls.ts'
+import { clientCredentials } from '../client/transport/client-tls.ts'
 import { withClient } from '../client/endpoints.ts'
 import { EtcdClient, type ClientOptions } from '../client/etcd-client.ts'
 import { localClientOptions } from '../client/local-client.ts'

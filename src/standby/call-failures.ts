@@ -1,8 +1,8 @@
 /** Turns the errors of a client into the failures that the ports promise. */
 
-import { CallError } from '../client/client-call.ts'
-import { DialError } from '../client/dial-errors.ts'
-import { isStaleLogin } from '../client/retry-policy.ts'
+import { CallError } from '../client/transport/client-call.ts'
+import { DialError } from '../client/transport/dial-errors.ts'
+import { isStaleLogin } from '../client/retries/retry-policy.ts'
 import { CallFailure } from './ports.ts'
 
 /**

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { ZERO_KEY } from '../base/key.ts'
 import type { EtcdClient } from '../client/etcd-client.ts'
-import { keyPages } from '../client/key-pages.ts'
+import { keyPages } from '../client/reads/key-pages.ts'
 import { encodeKeyValue } from '../codec/generated/mvccpb.ts'
 import type { HistoryHash } from '../mvcc/recent-hashes.ts'
 

@@ -1,6 +1,6 @@
 /** Shows that a standby and its source have one history, or that they have not. */
 
-import { isRefusal } from '../client/refusals.ts'
+import { isRefusal } from '../client/errors/refusals.ts'
 import type { StandbyStatus } from '../codec/generated/standbypb.ts'
 import type { HistoryHash } from '../mvcc/recent-hashes.ts'
 import type { StandbyPorts } from './ports.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { Key } from '../base/key.ts'
-import type { FeedChange } from '../client/revision-feed.ts'
+import type { FeedChange } from '../client/watches/revision-feed.ts'
 import { decodeKeyValue } from '../codec/generated/mvccpb.ts'
 import { KeyChange_Kind as Kind, type KeyChangeInput } from '../codec/generated/standbypb.ts'
 import { RANGES_MAX } from '../server/apply/append-check.ts'

@@ -2,11 +2,11 @@
 
 import type { AuthState } from '../auth/auth-state.ts'
 import type { Key } from '../base/key.ts'
-import { CallError, hasCode } from '../client/client-call.ts'
-import { lacksRoom } from '../client/no-room.ts'
-import { isRefusal } from '../client/refusals.ts'
-import { isTemporary } from '../client/retry-policy.ts'
-import type { FeedBatch, FeedPosition } from '../client/revision-feed.ts'
+import { CallError, hasCode } from '../client/transport/client-call.ts'
+import { lacksRoom } from '../client/errors/no-room.ts'
+import { isRefusal } from '../client/errors/refusals.ts'
+import { isTemporary } from '../client/retries/retry-policy.ts'
+import type { FeedBatch, FeedPosition } from '../client/watches/revision-feed.ts'
 import type { Stamp } from '../codec/generated/historypb.ts'
 import type {
   AppendRequestInput,

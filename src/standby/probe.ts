@@ -1,10 +1,10 @@
 /** Finds out what listens at an address. */
 
 import { reasonOf } from '../base/reason.ts'
-import { connectionReason, DialError } from '../client/dial-errors.ts'
+import { connectionReason, DialError } from '../client/transport/dial-errors.ts'
 import { withEndpoint } from '../client/endpoints.ts'
 import type { ClientOptions } from '../client/etcd-client.ts'
-import { visit } from '../client/endpoint-route.ts'
+import { visit } from '../client/transport/endpoint-route.ts'
 import { headerOf } from './cluster-reads.ts'
 import type { Probe } from './ports.ts'
 

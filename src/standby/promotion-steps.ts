@@ -1,7 +1,7 @@
 /** Runs one step of `quorate promote` and reports its result, in the command or in a member. */
 
 import { counted } from '../base/amounts.ts'
-import { isRefusal } from '../client/refusals.ts'
+import { isRefusal } from '../client/errors/refusals.ts'
 import {
   PromotionRequest_Action as Action,
   type PromotionRequest,

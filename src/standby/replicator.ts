@@ -8,9 +8,9 @@
 
 import { assert } from '../base/assert.ts'
 import { SerialQueue } from '../base/serial-queue.ts'
-import { UNKNOWN_LEASE_TTL } from '../client/lease-queries.ts'
-import { isRefusal, REFUSAL_TEXTS } from '../client/refusals.ts'
-import { FeedBreak } from '../client/revision-feed.ts'
+import { UNKNOWN_LEASE_TTL } from '../client/leases/lease-queries.ts'
+import { isRefusal, REFUSAL_TEXTS } from '../client/errors/refusals.ts'
+import { FeedBreak } from '../client/watches/revision-feed.ts'
 import type {
   AppendRequestInput,
   LeaseTtl,

@@ -1,6 +1,6 @@
 /** Converts a source's revisions, slice by slice, to the changes that a standby takes. */
 
-import type { FeedChange, RevisionSlice } from '../client/revision-feed.ts'
+import type { FeedChange, RevisionSlice } from '../client/watches/revision-feed.ts'
 import type { StampInput } from '../codec/generated/historypb.ts'
 import type { KeyChangeInput } from '../codec/generated/standbypb.ts'
 import { CondensedRevision, keyChangeOf } from './condensed-revision.ts'

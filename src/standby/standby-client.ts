@@ -1,8 +1,8 @@
 /** The standby, over gRPC. */
 
 import type { EtcdClient } from '../client/etcd-client.ts'
-import { longestLockTtl } from '../client/lease-queries.ts'
-import { isRefusal } from '../client/refusals.ts'
+import { longestLockTtl } from '../client/leases/lease-queries.ts'
+import { isRefusal } from '../client/errors/refusals.ts'
 import { StandbyService } from '../codec/generated/standbypb.ts'
 import { withFailures } from './call-failures.ts'
 import { hashOf, headerOf, keysDigestOf } from './cluster-reads.ts'

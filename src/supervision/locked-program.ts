@@ -3,8 +3,8 @@
  * last renewal, it gets SIGTERM after 70% of the TTL and SIGKILL after 90%.
  */
 
-import type { KeptLease } from '../client/locks/kept-lease.ts'
-import { onAbort } from '../client/signals.ts'
+import type { KeptLease } from '../client/leases/kept-lease.ts'
+import { onAbort } from '../client/time/signals.ts'
 import { hidesProcesses } from './process-table.ts'
 import { SupervisedProgram } from './supervised-program.ts'
 

@@ -3,7 +3,7 @@
  * duplicates, and holds stop signals back while the command prepares for the stop.
  */
 
-import { MONOTONIC_CLOCK } from '../client/locks/alarm-clock.ts'
+import { MONOTONIC_CLOCK } from '../client/time/alarm-clock.ts'
 import { FORWARDED_SIGNALS, isStopSignal, SignalWitness } from './signal-witness.ts'
 
 /** One Ctrl-C can arrive twice: from the terminal, and from a parent such as npm. */

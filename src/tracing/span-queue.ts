@@ -5,7 +5,7 @@
 
 import type { ReadableSpan, SpanProcessor } from '@opentelemetry/sdk-trace'
 import { reasonOf } from '../base/reason.ts'
-import { CallError } from '../client/client-call.ts'
+import { CallError } from '../client/transport/client-call.ts'
 import { STATUS } from '../rpc/status.ts'
 
 /** A span takes about 1 kB. */

@@ -17,7 +17,7 @@ import { encodeSnapshotResponse } from '../../src/codec/generated/etcdserverpb.t
 import { startServer } from '../../src/embed.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import type { BackupSource } from '../../src/backup/ports.ts'
-import { CallError } from '../../src/client/client-call.ts'
+import { CallError } from '../../src/client/transport/client-call.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { remoteSource } from '../../src/backup/sources/remote-source.ts'
 import { SYSTEM_CLOCK } from '../../src/backup/system-clock.ts'

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { z } from 'zod'
 import type { ConfigOptions } from '../../src/client.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
-import { RemoteKeys } from '../../src/client/revert/remote-keys.ts'
+import { RemoteKeys } from '../../src/revert/remote-keys.ts'
 import { SettingsService } from '../../src/codec/generated/settingspb.ts'
 import { startCluster, watchConfig } from '../../src/embed.ts'
 import { builtEmbed } from '../console/built-embed.ts'

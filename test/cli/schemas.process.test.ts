@@ -1,7 +1,7 @@
 /** Schemas through the commands, on one server. */
 
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { CallError } from '../../src/client/client-call.ts'
+import { CallError } from '../../src/client/transport/client-call.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { base64, JsonClient } from '../console/json-client.ts'

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { instantText, localTime } from '../../src/client/local-time.ts'
+import { instantText, localTime } from '../../src/client/time/local-time.ts'
 import { parseTime } from '../../src/cli/time-argument.ts'
 
 const NOON = '2025-07-01T10:00:00Z'

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import { keyFromText } from '../../src/base/key.ts'
-import { CallError, type OutgoingCall } from '../../src/client/client-call.ts'
+import { CallError, type OutgoingCall } from '../../src/client/transport/client-call.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import * as pb from '../../src/codec/generated/etcdserverpb.ts'
 import { encodeKeyValue, Event_EventType } from '../../src/codec/generated/mvccpb.ts'

@@ -7,7 +7,7 @@ import { keyFromText } from '../../src/base/key.ts'
 import { Lag } from '../../src/base/lag.ts'
 import { NO_PROGRESS } from '../../src/base/progress.ts'
 import { startCluster, startServer, type Cluster, type Server } from '../../src/embed.ts'
-import { CallError } from '../../src/client/client-call.ts'
+import { CallError } from '../../src/client/transport/client-call.ts'
 import { EtcdClient, type ClientOptions } from '../../src/client/etcd-client.ts'
 import {
   AuthService,

@@ -1,8 +1,8 @@
 /** A refused client learns the reason in every protocol. */
 
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
-import { Dialer } from '../../src/client/dial.ts'
-import type { DialOptions } from '../../src/client/dial-options.ts'
+import { Dialer } from '../../src/client/transport/dial.ts'
+import type { DialOptions } from '../../src/client/transport/dial-options.ts'
 import type { ConnectionAccount } from '../../src/memory/connection-account.ts'
 import { defineUnary } from '../../src/rpc/engine.ts'
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'

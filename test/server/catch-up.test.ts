@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 
-import { metricFacts } from '../../src/client/diagnosis/metric-facts.ts'
+import { metricFacts } from '../../src/diagnosis/metric-facts.ts'
 import { memoryBudgetOf } from '../../src/memory/budget.ts'
 import { viewMember } from '../../src/console/server/member-view.ts'
 import { SERVER } from '../../src/server/caller.ts'

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Key } from '../../src/base/key.ts'
-import type { FeedChange } from '../../src/client/revision-feed.ts'
+import type { FeedChange } from '../../src/client/watches/revision-feed.ts'
 import { encodeKeyValue } from '../../src/codec/generated/mvccpb.ts'
 import {
   KeyChange_Kind as Kind,

@@ -5,7 +5,7 @@ import { EventEmitter } from 'node:events'
 import { syncBuiltinESMExports } from 'node:module'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { MONOTONIC_CLOCK } from '../../src/client/locks/alarm-clock.ts'
+import { MONOTONIC_CLOCK } from '../../src/client/time/alarm-clock.ts'
 import { SupervisedProgram } from '../../src/supervision/supervised-program.ts'
 
 /** Linux has no such process, so /proc shows as little as on Windows. */

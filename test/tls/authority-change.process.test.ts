@@ -5,7 +5,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
-import { optionsOfAddress } from '../../src/client/address-options.ts'
+import { optionsOfAddress } from '../../src/client/library/address-options.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { startServer } from '../../src/embed.ts'
 import { runInProcess } from '../cli/in-process.ts'

@@ -1,6 +1,6 @@
 import type { ReadableSpan } from '@opentelemetry/sdk-trace'
 import { expect, test, vi } from 'vitest'
-import { CallError } from '../../src/client/client-call.ts'
+import { CallError } from '../../src/client/transport/client-call.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { BEHIND, SpanQueue, SPANS_MAX } from '../../src/tracing/span-queue.ts'
 import { fakeTimers } from '../server/support/test-cluster.ts'

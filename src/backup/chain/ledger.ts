@@ -7,7 +7,7 @@
  */
 
 import { orderOfUsers, type AuthState } from '../../auth/auth-state.ts'
-import { UNKNOWN_LEASE_TTL } from '../../client/lease-queries.ts'
+import { UNKNOWN_LEASE_TTL } from '../../client/leases/lease-queries.ts'
 import { authRecords, readAuth, roleRecord, userRecord } from '../../server/etcd-files/etcd-auth.ts'
 import type { EtcdState } from '../../server/etcd-files/etcd-state.ts'
 import type { LeasesEntry, UsersEntry } from './log-format.ts'

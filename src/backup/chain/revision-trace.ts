@@ -1,7 +1,7 @@
 /** Identifies a revision of any size, so that a backup notices a source that has gone back. */
 
 import { crc32c } from '../../base/crc32c.ts'
-import { RevisionMark } from '../../client/revision-mark.ts'
+import { RevisionMark } from '../../client/watches/revision-mark.ts'
 
 /** Identifies a revision by its last record, in the names of files and in snapshots. */
 export function checksumOf(lastRecord: Uint8Array): number {

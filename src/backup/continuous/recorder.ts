@@ -1,7 +1,7 @@
 /** Records one chain: follows the source, polls its leases, and writes the log. */
 
 import { Lag } from '../../base/lag.ts'
-import { FeedBreak } from '../../client/revision-feed.ts'
+import { FeedBreak } from '../../client/watches/revision-feed.ts'
 import { CLOCK_TOLERANCE_MS } from '../../server/apply/revision-stamps.ts'
 import type { LogFiles } from '../stores/backup-store.ts'
 import type { ChainId } from '../chain/chain-names.ts'

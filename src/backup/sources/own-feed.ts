@@ -3,7 +3,7 @@
  * New revisions come from the member's `RevisionTail`, and any that the tail lacks from its store.
  */
 
-import { FeedBreak, type FeedPosition } from '../../client/revision-feed.ts'
+import { FeedBreak, type FeedPosition } from '../../client/watches/revision-feed.ts'
 import { leaseOf } from '../../mvcc/kv.ts'
 import { LogBytes } from '../chain/log-bytes.ts'
 import { readRecords } from '../chain/log-format.ts'

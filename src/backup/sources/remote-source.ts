@@ -1,10 +1,10 @@
 /** A cluster behind a client, Quorate or etcd, as the source of a backup. */
 
 import { NO_PROGRESS, type ProgressPort } from '../../base/progress.ts'
-import { hasCode } from '../../client/client-call.ts'
+import { hasCode } from '../../client/transport/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import { grantedTtls, listLeases } from '../../client/lease-queries.ts'
-import { currentRevision, followRevisions } from '../../client/revision-feed.ts'
+import { grantedTtls, listLeases } from '../../client/leases/lease-queries.ts'
+import { currentRevision, followRevisions } from '../../client/watches/revision-feed.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { downloadSnapshot, type DownloadCalls } from '../../server/etcd-files/snapshot-download.ts'
 import type { BackupSource } from '../ports.ts'

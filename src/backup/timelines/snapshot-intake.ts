@@ -6,8 +6,8 @@
 
 import { NO_PROGRESS, readingProgress, type ProgressPort } from '../../base/progress.ts'
 import { reasonOf } from '../../base/reason.ts'
-import { hasCode } from '../../client/client-call.ts'
-import { isMemberFailure } from '../../client/retry-policy.ts'
+import { hasCode } from '../../client/transport/client-call.ts'
+import { isMemberFailure } from '../../client/retries/retry-policy.ts'
 import { STATUS } from '../../rpc/status.ts'
 import type { BackupStore } from '../stores/backup-store.ts'
 import { summarize, type SnapshotSummary } from '../chain/chain-check.ts'

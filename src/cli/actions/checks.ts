@@ -1,9 +1,9 @@
 /** `check perf` and `check datascale`, with etcdctl's workloads and thresholds. */
 
-import { memberIdIn } from '../../client/diagnosis/peer-metrics.ts'
+import { memberIdIn } from '../../diagnosis/peer-metrics.ts'
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import { readPage } from '../../client/page.ts'
-import { answerOf } from '../../client/redial.ts'
+import { answerOf } from '../../client/retries/redial.ts'
 import type { Invocation } from '../command-spec.ts'
 import { quote } from '../formats/go-text.ts'
 import { print, warn } from '../output.ts'

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { keyToBytes, type Key } from '../../base/key.ts'
-import { walkFolder, type FolderChild } from '../../client/folder-walk.ts'
+import { walkFolder, type FolderChild } from '../../client/reads/folder-walk.ts'
 import type { Invocation } from '../command-spec.ts'
 import { nameLine } from '../formats/go-text.ts'
 import { isPretty, jsonLine, print } from '../output.ts'

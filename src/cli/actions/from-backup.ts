@@ -8,7 +8,7 @@ import {
 } from '../../backup/restore/backup-keys.ts'
 import { keyRange } from '../../base/key-range.ts'
 import { readingProgress } from '../../base/progress.ts'
-import type { WireRange } from '../../client/key-pages.ts'
+import type { WireRange } from '../../client/reads/key-pages.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import type { ChangesResponse } from '../../codec/generated/historypb.ts'
 import { decodeKeyValue, withoutValue, type KeyValue } from '../../mvcc/kv.ts'

@@ -2,9 +2,9 @@
 
 import { once } from 'node:events'
 import { UsageError } from '../../base/usage-error.ts'
-import { changePages, problemWith, revisionsAround } from '../../client/history.ts'
-import type { WireRange } from '../../client/key-pages.ts'
-import { instantText, localTime } from '../../client/local-time.ts'
+import { changePages, problemWith, revisionsAround } from '../../client/reads/history.ts'
+import type { WireRange } from '../../client/reads/key-pages.ts'
+import { instantText, localTime } from '../../client/time/local-time.ts'
 import * as pb from '../../codec/generated/historypb.ts'
 import { harmlessJson } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'

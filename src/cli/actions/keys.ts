@@ -97,7 +97,7 @@ export async function get(invocation: Invocation<RangeArgs, GetFlags>): Promise<
   const revision =
     at === undefined
       ? range.revision
-      : await (await import('../../client/history.ts')).revisionAt(client, at)
+      : await (await import('../../client/reads/history.ts')).revisionAt(client, at)
   if (at !== undefined) warnIfBeforeFirstWrite(revision ?? 0)
   const request = { ...range, revision }
   if (!flags.stream) return callAndPrint(invocation, pb.KVService.range, request, simple)

@@ -2,8 +2,8 @@
 
 import { askEach, withEndpoint } from '../../client/endpoints.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import { redialUntil } from '../../client/redial.ts'
-import type { ClientMethod } from '../../client/stubs.ts'
+import { redialUntil } from '../../client/retries/redial.ts'
+import type { ClientMethod } from '../../client/transport/stubs.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { shortId } from '../../server/short-id.ts'
 import type { Invocation } from '../command-spec.ts'

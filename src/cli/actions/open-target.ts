@@ -1,10 +1,10 @@
 /** Keeps the keys of a protected cluster from being copied to one that anybody can read. */
 
 import { ZERO_KEY } from '../../base/key.ts'
-import { DialError } from '../../client/dial-errors.ts'
+import { DialError } from '../../client/transport/dial-errors.ts'
 import { withClient } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
-import { isRefusal } from '../../client/refusals.ts'
+import { isRefusal } from '../../client/errors/refusals.ts'
 
 export interface OpenTargetFlags {
   readonly allowOpenTarget?: boolean

@@ -3,13 +3,13 @@
  * also works with the addresses of `--listen-metrics-urls`.
  */
 
-import { hasCode } from '../../client/client-call.ts'
-import { memberIdIn, peerFacts } from '../../client/diagnosis/peer-metrics.ts'
-import { DialError } from '../../client/dial-errors.ts'
+import { hasCode } from '../../client/transport/client-call.ts'
+import { memberIdIn, peerFacts } from '../../diagnosis/peer-metrics.ts'
+import { DialError } from '../../client/transport/dial-errors.ts'
 import { askEach, type Asked } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
-import { redialUntil } from '../../client/redial.ts'
+import { redialUntil } from '../../client/retries/redial.ts'
 import { visible } from '../../config/texts.ts'
 import { STATUS } from '../../rpc/status.ts'
 import type { Invocation } from '../command-spec.ts'
@@ -51,7 +51,7 @@ function hasNoLeader(asked: Asked<Healthy>): boolean {
 }
 
 async function explainNoLeader(endpoint: string, options: ClientOptions): Promise<void> {
-  const { noLeader } = await import('../../client/diagnosis/member-rules.ts')
+  const { noLeader } = await import('../../diagnosis/member-rules.ts')
   const ask = async () => {
     const { body } = await readPage(endpoint, '/metrics', options)
     return { ...peerFacts(body), memberId: memberIdIn(body) }

@@ -4,7 +4,7 @@ import { endOfPrefix } from '../../base/key-range.ts'
 import { ZERO_KEY } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import { isRefusal } from '../../client/refusals.ts'
+import { isRefusal } from '../../client/errors/refusals.ts'
 import { Permission_Type as PermissionType, type Permission } from '../../codec/generated/authpb.ts'
 import { keyText } from '../revert/revert-text.ts'
 

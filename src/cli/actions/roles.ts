@@ -3,7 +3,7 @@
 import { endOfPrefix } from '../../base/key-range.ts'
 import { EMPTY_KEY, ZERO_KEY } from '../../base/key.ts'
 import { UsageError } from '../../base/usage-error.ts'
-import type { WireRange } from '../../client/key-pages.ts'
+import type { WireRange } from '../../client/reads/key-pages.ts'
 import { Permission_Type, type Permission } from '../../codec/generated/authpb.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import type { Invocation } from '../command-spec.ts'

@@ -1,7 +1,7 @@
 /** `quorate service disable` and `enable`: take an instance out of rotation, and put it back. */
 
 import { UsageError } from '../../base/usage-error.ts'
-import { localTime } from '../../client/local-time.ts'
+import { localTime } from '../../client/time/local-time.ts'
 import { isOwnDatacenter } from '../../discovery/client/own-datacenter.ts'
 import { operatorName, Rotation } from '../../discovery/client/rotation.ts'
 import type { Invocation } from '../command-spec.ts'

@@ -1,6 +1,6 @@
 /** Explains why a server, or some of its members, did not answer one of Quorate's own calls. */
 
-import { hasCode } from '../../client/client-call.ts'
+import { hasCode } from '../../client/transport/client-call.ts'
 import {
   MissingMember_Reason as Reason,
   type MissingMember,

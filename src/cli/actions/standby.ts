@@ -6,10 +6,10 @@ import { counted, keysText } from '../../base/amounts.ts'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
-import { hasCode } from '../../client/client-call.ts'
+import { hasCode } from '../../client/transport/client-call.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
-import { isRefusal } from '../../client/refusals.ts'
-import { isMemberFailure, isTemporary } from '../../client/retry-policy.ts'
+import { isRefusal } from '../../client/errors/refusals.ts'
+import { isMemberFailure, isTemporary } from '../../client/retries/retry-policy.ts'
 import {
   PromotionRequest_Action as Action,
   PromotionService,

@@ -10,7 +10,7 @@ import {
 } from '../../backup/timelines/timeline-drop.ts'
 import { counted, sizeText } from '../../base/amounts.ts'
 import { reasonOf } from '../../base/reason.ts'
-import { instantText } from '../../client/local-time.ts'
+import { instantText } from '../../client/time/local-time.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { confirm } from '../question.ts'

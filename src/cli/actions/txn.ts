@@ -2,7 +2,7 @@
 
 import { InvalidArgumentError } from 'commander'
 import { UsageError } from '../../base/usage-error.ts'
-import { linearizableTxn } from '../../client/linearizable-txn.ts'
+import { linearizableTxn } from '../../client/reads/linearizable-txn.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { bareCommandOf } from '../command-builder.ts'
 import type { CommandSpec, Invocation, OutputFlags } from '../command-spec.ts'

@@ -1,8 +1,8 @@
 /** The `auth` and `user` commands. */
 
 import { UsageError } from '../../base/usage-error.ts'
-import { hasCode } from '../../client/client-call.ts'
-import { isRefusal } from '../../client/refusals.ts'
+import { hasCode } from '../../client/transport/client-call.ts'
+import { isRefusal } from '../../client/errors/refusals.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { LoginService } from '../../codec/generated/loginpb.ts'
 import { STATUS } from '../../rpc/status.ts'

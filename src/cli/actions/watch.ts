@@ -2,7 +2,7 @@
 
 import { UsageError } from '../../base/usage-error.ts'
 import { watchWithProgress } from '../../client/library/watch-progress.ts'
-import { cancelReasonOf, watchAndResume } from '../../client/watch.ts'
+import { cancelReasonOf, watchAndResume } from '../../client/watches/watch.ts'
 import { reasonOf } from '../../base/reason.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../../codec/generated/mvccpb.ts'

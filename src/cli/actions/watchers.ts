@@ -3,10 +3,10 @@
 import { endOfPrefix } from '../../base/key-range.ts'
 import { ZERO_KEY, type Key } from '../../base/key.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import { wirePrefix, type WireRange } from '../../client/key-pages.ts'
-import { isRefusal } from '../../client/refusals.ts'
+import { wirePrefix, type WireRange } from '../../client/reads/key-pages.ts'
+import { isRefusal } from '../../client/errors/refusals.ts'
 import { shownReport, type ShownReport } from '../../client/settings/follower-reports.ts'
-import { sleep } from '../../client/signals.ts'
+import { sleep } from '../../client/time/signals.ts'
 import {
   SettingsService,
   type KeyWatch,

@@ -2,10 +2,10 @@
 
 import type { Socket } from 'node:net'
 import type { DetailedPeerCertificate, PeerCertificate, TLSSocket } from 'node:tls'
-import type { CertificateFacts } from '../../client/diagnosis/facts.ts'
-import { placeOf } from '../../client/endpoint-address.ts'
+import type { CertificateFacts } from '../../diagnosis/facts.ts'
+import { placeOf } from '../../client/transport/endpoint-address.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
-import { visit } from '../../client/endpoint-route.ts'
+import { visit } from '../../client/transport/endpoint-route.ts'
 
 export function usesTls(endpoint: string, { tls }: ClientOptions): boolean {
   return placeOf(endpoint, tls !== undefined).url.startsWith('https:')

@@ -1,12 +1,12 @@
 /** `quorate doctor`: examines a running cluster, and prints what is wrong and what to do. */
 
 import { counted, roughDurationText } from '../../base/amounts.ts'
-import { backupSummaryText } from '../../client/diagnosis/backup-summary.ts'
-import { diagnose, type Diagnosis } from '../../client/diagnosis/diagnose.ts'
-import type { ClusterFacts } from '../../client/diagnosis/facts.ts'
-import { keysInUse } from '../../client/diagnosis/key-rules.ts'
-import { productionSteps, type ProductionStep } from '../../client/diagnosis/production-steps.ts'
-import { listed } from '../../client/diagnosis/verdict.ts'
+import { backupSummaryText } from '../../diagnosis/backup-summary.ts'
+import { diagnose, type Diagnosis } from '../../diagnosis/diagnose.ts'
+import type { ClusterFacts } from '../../diagnosis/facts.ts'
+import { keysInUse } from '../../diagnosis/key-rules.ts'
+import { productionSteps, type ProductionStep } from '../../diagnosis/production-steps.ts'
+import { listed } from '../../diagnosis/verdict.ts'
 import { visible } from '../../config/texts.ts'
 import { withContext } from '../client-command.ts'
 import type { Invocation } from '../command-spec.ts'

@@ -1,24 +1,24 @@
 /** Gathers the facts about a running cluster. It only reads, and a failure becomes a fact too. */
 
 import { keyFromText } from '../../base/key.ts'
-import { hasCode } from '../../client/client-call.ts'
+import { hasCode } from '../../client/transport/client-call.ts'
 import {
   TIMED_OUT,
   type ClusterFacts,
   type Seen,
   type ServerFacts,
   type StatusFacts,
-} from '../../client/diagnosis/facts.ts'
-import { hasLeader } from '../../client/diagnosis/member-rules.ts'
-import { shortageFacts } from '../../client/diagnosis/shortages.ts'
-import { connectionReason, DialError } from '../../client/dial-errors.ts'
+} from '../../diagnosis/facts.ts'
+import { hasLeader } from '../../diagnosis/member-rules.ts'
+import { shortageFacts } from '../../diagnosis/shortages.ts'
+import { connectionReason, DialError } from '../../client/transport/dial-errors.ts'
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
-import { ANOTHER_SERVER, answerOf, type IdentifiedResponse } from '../../client/redial.ts'
-import { isRefusal } from '../../client/refusals.ts'
-import { findInvalidSchemas } from '../../client/schema-check.ts'
-import { standbyPhaseOf } from '../../client/standby-phase.ts'
+import { ANOTHER_SERVER, answerOf, type IdentifiedResponse } from '../../client/retries/redial.ts'
+import { isRefusal } from '../../client/errors/refusals.ts'
+import { findInvalidSchemas } from '../../revert/schema-check.ts'
+import { standbyPhaseOf } from '../../client/errors/standby-phase.ts'
 import { ClientsService } from '../../codec/generated/clientspb.ts'
 import type * as pb from '../../codec/generated/etcdserverpb.ts'
 import { UsageService } from '../../codec/generated/usagepb.ts'
@@ -27,7 +27,7 @@ import { STATUS } from '../../rpc/status.ts'
 import { activeAlarms, alarmName } from '../actions/maintenance.ts'
 import { textOfKey } from '../raw-text.ts'
 import { readCertificates, usesTls } from './certificates.ts'
-import { metricFacts } from '../../client/diagnosis/metric-facts.ts'
+import { metricFacts } from '../../diagnosis/metric-facts.ts'
 import { withMove } from './peer-urls.ts'
 
 type Status = StatusFacts & { readonly memberId: string; readonly committedIndex: number }

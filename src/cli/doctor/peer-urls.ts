@@ -1,7 +1,7 @@
 /** Compares the peer URLs of a running member with those in the member list. */
 
-import type { MemberFacts, ServerFacts } from '../../client/diagnosis/facts.ts'
-import { addressesOf } from '../../client/name-lookup.ts'
+import type { MemberFacts, ServerFacts } from '../../diagnosis/facts.ts'
+import { addressesOf } from '../../client/transport/name-lookup.ts'
 import { DEFAULT_PEER_URL } from '../../config/flags/flag.ts'
 import { resolveToSameAddresses } from '../../server/bootstrap/peer-places.ts'
 

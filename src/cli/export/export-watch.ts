@@ -3,7 +3,7 @@
 import { reasonOf } from '../../base/reason.ts'
 import type { FolderState } from '../../client/settings/config-layers.ts'
 import type { ApplyContext, SettingsConsumer } from '../../client/settings/follower-types.ts'
-import { sleep, unlessAborted } from '../../client/signals.ts'
+import { sleep, unlessAborted } from '../../client/time/signals.ts'
 import { visible } from '../../config/texts.ts'
 import { withInterruption } from '../actions/interruption.ts'
 import { warn } from '../output.ts'

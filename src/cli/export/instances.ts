@@ -1,7 +1,7 @@
 /** The healthy instances of the services that a template names. */
 
 import { Namespace } from '../../client/library/namespace.ts'
-import { sleep } from '../../client/signals.ts'
+import { sleep } from '../../client/time/signals.ts'
 import { ServiceCache } from '../../discovery/client/service-cache.ts'
 import { instanceLists } from '../../discovery/client/services.ts'
 import type { ServiceInstance } from '../../discovery/service-instance.ts'

@@ -1,6 +1,6 @@
 /** Prints a command's result in the format that `--write-out` selects. */
 
-import type { ClientMethod } from '../../client/stubs.ts'
+import type { ClientMethod } from '../../client/transport/stubs.ts'
 import { methodTypes } from '../../codec/json-types.ts'
 import {
   decodeLeaseRevokeResponse,

@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer'
 import { sizeText } from '../../base/amounts.ts'
 import { keyToBytes } from '../../base/key.ts'
-import { localTime } from '../../client/local-time.ts'
+import { localTime } from '../../client/time/local-time.ts'
 import * as pb from '../../codec/generated/historypb.ts'
 import { looksSecret, MASK } from '../../transfer/secret-names.ts'
 import { columnWidths, padded } from '../formats/columns.ts'

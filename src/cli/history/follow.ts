@@ -9,9 +9,9 @@ import {
   HistoryGap,
   positionAt,
   type HistoryPosition,
-} from '../../client/history-feed.ts'
-import type { WireRange } from '../../client/key-pages.ts'
-import { isTemporary } from '../../client/retry-policy.ts'
+} from '../../client/watches/history-feed.ts'
+import type { WireRange } from '../../client/reads/key-pages.ts'
+import { isTemporary } from '../../client/retries/retry-policy.ts'
 import { harmlessJson } from '../../config/texts.ts'
 import { withInterruption } from '../actions/interruption.ts'
 import type { Invocation } from '../command-spec.ts'

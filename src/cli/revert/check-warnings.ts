@@ -1,6 +1,6 @@
 /** Prints the warnings that the server has about checked values. */
 
-import type { CheckPort } from '../../client/revert/value-screen.ts'
+import type { CheckPort } from '../../revert/value-screen.ts'
 import { visible } from '../../config/texts.ts'
 import { warn } from '../output.ts'
 import { SHOWN } from './tally.ts'

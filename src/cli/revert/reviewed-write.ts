@@ -3,22 +3,22 @@
 import type { Key } from '../../base/key.ts'
 import { grouped, keysText } from '../../base/amounts.ts'
 import { reasonOf } from '../../base/reason.ts'
-import type { KeyPages, WireRange } from '../../client/key-pages.ts'
-import { lacksRoom, withRoomAdvice, type BulkWriter } from '../../client/no-room.ts'
-import { isTemporary } from '../../client/retry-policy.ts'
+import type { KeyPages, WireRange } from '../../client/reads/key-pages.ts'
+import { lacksRoom, withRoomAdvice, type BulkWriter } from '../../client/errors/no-room.ts'
+import { isTemporary } from '../../client/retries/retry-policy.ts'
 import {
   differencesOf,
   type Difference,
   type DifferencePages,
   type States,
-} from '../../client/revert/differences.ts'
-import { KeySelection } from '../../client/revert/key-selection.ts'
-import { RemoteKeys } from '../../client/revert/remote-keys.ts'
-import { previewOf, revert, type RevertOutcome, type Preview } from '../../client/revert/revert.ts'
-import { RoomForecast, type RoomNeed } from '../../client/revert/room-forecast.ts'
-import { ValueScreen } from '../../client/revert/value-screen.ts'
-import { WriteMarkers } from '../../client/revert/write-markers.ts'
-import { remoteCheck } from '../../client/schema-check.ts'
+} from '../../revert/differences.ts'
+import { KeySelection } from '../../revert/key-selection.ts'
+import { RemoteKeys } from '../../revert/remote-keys.ts'
+import { previewOf, revert, type RevertOutcome, type Preview } from '../../revert/revert.ts'
+import { RoomForecast, type RoomNeed } from '../../revert/room-forecast.ts'
+import { ValueScreen } from '../../revert/value-screen.ts'
+import { WriteMarkers } from '../../revert/write-markers.ts'
+import { remoteCheck } from '../../revert/schema-check.ts'
 import { visible } from '../../config/texts.ts'
 import { withInterruption } from '../actions/interruption.ts'
 import type { Invocation } from '../command-spec.ts'

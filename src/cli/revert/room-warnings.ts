@@ -2,8 +2,8 @@
 
 import { keysText, sizeText } from '../../base/amounts.ts'
 import { quotedPrefix } from '../../base/quota-keys.ts'
-import { RAISE_FOLDER_QUOTA } from '../../client/no-room.ts'
-import type { RoomNeed } from '../../client/revert/room-forecast.ts'
+import { RAISE_FOLDER_QUOTA } from '../../client/errors/no-room.ts'
+import type { RoomNeed } from '../../revert/room-forecast.ts'
 
 export function roomWarnings({ room, growth: { peakKeys, peakBytes } }: RoomNeed): string[] {
   const [quota, remedy] =

@@ -1,8 +1,8 @@
 /** Lists the messages of the revisions that a revert takes back, for its preview. */
 
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import type { WireRange } from '../../client/key-pages.ts'
-import { localTime } from '../../client/local-time.ts'
+import type { WireRange } from '../../client/reads/key-pages.ts'
+import { localTime } from '../../client/time/local-time.ts'
 import { HistoryService } from '../../codec/generated/historypb.ts'
 import { nameLine } from '../formats/go-text.ts'
 

@@ -3,7 +3,7 @@
 import * as yaml from 'js-yaml'
 import { endOfPrefix } from '../../base/key-range.ts'
 import { EMPTY_KEY, keyFromBytes, keyFromText, ZERO_KEY, type Key } from '../../base/key.ts'
-import type { WireRange } from '../../client/key-pages.ts'
+import type { WireRange } from '../../client/reads/key-pages.ts'
 import type { Permission } from '../../codec/generated/authpb.ts'
 import { toArray, toText } from '../../transfer/byte-text.ts'
 import { FileError } from '../../transfer/file-keys.ts'

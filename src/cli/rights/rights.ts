@@ -1,6 +1,6 @@
 /** The roles and users of a cluster or of a file. */
 
-import { hasCode } from '../../client/client-call.ts'
+import { hasCode } from '../../client/transport/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { Permission_Type, type Permission } from '../../codec/generated/authpb.ts'
 import { LoginService } from '../../codec/generated/loginpb.ts'

@@ -3,7 +3,7 @@
 import { hostname } from 'node:os'
 import { UsageError } from '../../base/usage-error.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
-import { sleep } from '../../client/signals.ts'
+import { sleep } from '../../client/time/signals.ts'
 import type { CheckResult } from '../../discovery/check-results.ts'
 import {
   checkOfCommand,

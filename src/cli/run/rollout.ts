@@ -1,6 +1,6 @@
 /** The steps of a restart that differ between a plain program and the instance of a service. */
 
-import { sleep } from '../../client/signals.ts'
+import { sleep } from '../../client/time/signals.ts'
 import type { StopPreparation } from '../../supervision/signal-inbox.ts'
 
 export interface Rollout {

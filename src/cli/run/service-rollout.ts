@@ -1,6 +1,6 @@
 /** Restarts the instance of a service in its turn, and keeps clients away until it is ready. */
 
-import { sleep } from '../../client/signals.ts'
+import { sleep } from '../../client/time/signals.ts'
 import type { Invocation } from '../command-spec.ts'
 import type { ListedService, ServiceFlags } from './listed-service.ts'
 import { RestartLock } from './restart-lock.ts'

@@ -1,8 +1,8 @@
 /** The leases that a client keeps alive, for its user and for its locks. */
 
 import { LeaseService } from '../../codec/generated/etcdserverpb.ts'
-import { KeptLease, type KeptLeaseParts } from '../locks/kept-lease.ts'
-import { onAbort } from '../signals.ts'
+import { KeptLease, type KeptLeaseParts } from '../leases/kept-lease.ts'
+import { onAbort } from '../time/signals.ts'
 import { hasClientCode, unknownOutcome } from './failures.ts'
 import { wholeNumber } from './messages.ts'
 import { checked, refusingExtras } from './option-check.ts'

@@ -2,10 +2,10 @@
 
 import { hostname } from 'node:os'
 import { reasonOf } from '../../base/reason.ts'
-import { ClientError } from '../client-error.ts'
+import { ClientError } from '../errors/client-error.ts'
 import { Claim, type AcquireOptions, type ClaimParts } from '../locks/claim.ts'
-import { retrying } from '../retries.ts'
-import { checkedController, forwardAborts, onAbort, unlessAborted } from '../signals.ts'
+import { retrying } from '../retries/retries.ts'
+import { checkedController, forwardAborts, onAbort, unlessAborted } from '../time/signals.ts'
 import type { ClientLeases } from './client-leases.ts'
 import { abortError, clientErrorOf, hasClientCode } from './failures.ts'
 import { wholeKeys } from './lock-guard.ts'

@@ -1,9 +1,9 @@
 /** Reads the options that `connect`, `watchConfig`, `registerService` and `watchService` share. */
 
-import { optionsOfAddress } from '../address-options.ts'
-import type { AnyKey, SharedOptions } from '../cluster-address.ts'
+import { optionsOfAddress } from './address-options.ts'
+import type { AnyKey, SharedOptions } from '../transport/cluster-address.ts'
 import type { ClientOptions } from '../etcd-client.ts'
-import { LONGEST_TIMER_MS } from '../locks/alarm-clock.ts'
+import { LONGEST_TIMER_MS } from '../time/alarm-clock.ts'
 import { keyOf } from './key-text.ts'
 import { wholeNumber } from './messages.ts'
 import { Namespace } from './namespace.ts'

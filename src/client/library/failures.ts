@@ -2,10 +2,10 @@
 
 import { reasonOf } from '../../base/reason.ts'
 import { STATUS } from '../../rpc/status.ts'
-import { hasCode } from '../client-call.ts'
-import { ClientError, type ClientErrorCode } from '../client-error.ts'
-import { isRefusal } from '../refusals.ts'
-import { isStaleLogin, isTemporary } from '../retry-policy.ts'
+import { hasCode } from '../transport/client-call.ts'
+import { ClientError, type ClientErrorCode } from '../errors/client-error.ts'
+import { isRefusal } from '../errors/refusals.ts'
+import { isStaleLogin, isTemporary } from '../retries/retry-policy.ts'
 
 /** A server uses these codes only for a request that has changed nothing. */
 const REFUSING_CODES = [

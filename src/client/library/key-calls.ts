@@ -1,11 +1,11 @@
 /** The library's reads and writes of keys. */
 
 import * as pb from '../../codec/generated/etcdserverpb.ts'
-import { ClientError } from '../client-error.ts'
-import type { AnyKey } from '../cluster-address.ts'
-import { linearizableTxn } from '../linearizable-txn.ts'
+import { ClientError } from '../errors/client-error.ts'
+import type { AnyKey } from '../transport/cluster-address.ts'
+import { linearizableTxn } from '../reads/linearizable-txn.ts'
 import { createdAt, ownerRequest } from '../locks/wait-queue.ts'
-import { sleep } from '../signals.ts'
+import { sleep } from '../time/signals.ts'
 import { asText } from './key-text.ts'
 import { list, ls } from './listing.ts'
 import { guardOf, type WriteGuard } from './lock-guard.ts'

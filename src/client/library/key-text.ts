@@ -6,7 +6,7 @@
 import { isUtf8 } from 'node:buffer'
 import { isUint8Array } from 'node:util/types'
 import { keyFromBytes, type Key } from '../../base/key.ts'
-import type { AnyKey } from '../cluster-address.ts'
+import type { AnyKey } from '../transport/cluster-address.ts'
 
 const ESCAPE = 0xdc00
 const ESCAPED_BYTE = /([\udc80-\udcff])/u

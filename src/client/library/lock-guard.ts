@@ -2,7 +2,7 @@
 
 import type { Key } from '../../base/key.ts'
 import { problemWithMessage } from '../../base/write-message.ts'
-import type { AnyKey } from '../cluster-address.ts'
+import type { AnyKey } from '../transport/cluster-address.ts'
 import { asText } from './key-text.ts'
 import { wholeNumber } from './messages.ts'
 import type { Namespace } from './namespace.ts'

@@ -3,7 +3,7 @@
 import { isUint8Array } from 'node:util/types'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue, type KeyValue } from '../../codec/generated/mvccpb.ts'
-import type { AnyKey } from '../cluster-address.ts'
+import type { AnyKey } from '../transport/cluster-address.ts'
 import type { Namespace } from './namespace.ts'
 import { switchOf } from './option-check.ts'
 import type { PutOptions, StoredKey, Transaction, TxnCondition, TxnStep } from './types.ts'

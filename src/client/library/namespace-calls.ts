@@ -1,7 +1,7 @@
 /** The calls of one namespace. Each checks its arguments, and copies those that it needs later. */
 
-import type { AnyKey } from '../cluster-address.ts'
-import type { AlarmClock } from '../locks/alarm-clock.ts'
+import type { AnyKey } from '../transport/cluster-address.ts'
+import type { AlarmClock } from '../time/alarm-clock.ts'
 import { watchCalls } from './change-stream.ts'
 import type { ClientLeases } from './client-leases.ts'
 import type { ClientLocks } from './client-locks.ts'

@@ -2,8 +2,8 @@
 
 import { EMPTY_KEY, keyToBytes, ZERO_KEY, type Key } from '../../base/key.ts'
 import { decodeKeyValue, encodeKeyValue } from '../../codec/generated/mvccpb.ts'
-import type { AnyKey } from '../cluster-address.ts'
-import { wirePrefix, type WireRange } from '../key-pages.ts'
+import type { AnyKey } from '../transport/cluster-address.ts'
+import { wirePrefix, type WireRange } from '../reads/key-pages.ts'
 import { asText, keyOf, decodeKey } from './key-text.ts'
 import type { ListOptions, NamedKey } from './types.ts'
 

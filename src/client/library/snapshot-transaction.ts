@@ -1,6 +1,6 @@
 /** One attempt of `transact`: reads at one revision, and writes that wait for the commit. */
 
-import type { AnyKey } from '../cluster-address.ts'
+import type { AnyKey } from '../transport/cluster-address.ts'
 import { hasClientCode } from './failures.ts'
 import { asText } from './key-text.ts'
 import { firstKeyOf, leaseIdOf, LeaseReference, valueBytes } from './messages.ts'

@@ -2,7 +2,7 @@
 
 import type { ByteString } from '../../base/byte-string.ts'
 import type * as pb from '../../codec/generated/etcdserverpb.ts'
-import type { AnyKey, SharedOptions } from '../cluster-address.ts'
+import type { AnyKey, SharedOptions } from '../transport/cluster-address.ts'
 
 export interface AbortOptions {
   readonly signal?: AbortSignal | undefined

@@ -1,15 +1,15 @@
 /** Asks for the progress of a quiet watch, so that its position stays ahead of compactions. */
 
 import type { EtcdClient } from '../etcd-client.ts'
-import { MONOTONIC_CLOCK, type AlarmClock } from '../locks/alarm-clock.ts'
-import { isTemporary } from '../retry-policy.ts'
-import { onAbort } from '../signals.ts'
+import { MONOTONIC_CLOCK, type AlarmClock } from '../time/alarm-clock.ts'
+import { isTemporary } from '../retries/retry-policy.ts'
+import { onAbort } from '../time/signals.ts'
 import {
   watchAndResume,
   type ResumableWatch,
   type ResumeOptions,
   type WatchAnswer,
-} from '../watch.ts'
+} from '../watches/watch.ts'
 
 export const PROGRESS_MS = 5000
 /**

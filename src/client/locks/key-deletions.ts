@@ -6,12 +6,12 @@
 import type { Key } from '../../base/key.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { STATUS } from '../../rpc/status.ts'
-import { CallError } from '../client-call.ts'
+import { CallError } from '../transport/client-call.ts'
 import type { EtcdClient } from '../etcd-client.ts'
-import { isStaleLogin } from '../retry-policy.ts'
-import { unlessAborted } from '../signals.ts'
-import type { Duplex } from '../stubs.ts'
-import { cancelReasonOf } from '../watch.ts'
+import { isStaleLogin } from '../retries/retry-policy.ts'
+import { unlessAborted } from '../time/signals.ts'
+import type { Duplex } from '../transport/stubs.ts'
+import { cancelReasonOf } from '../watches/watch.ts'
 
 const ONLY_DELETIONS = [pb.WatchCreateRequest_FilterType.NOPUT]
 /** The id in the response to a watch that the server has refused to create. */

@@ -7,10 +7,10 @@ import type { Key } from '../../base/key.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type KeyValue } from '../../codec/generated/mvccpb.ts'
 import type { EtcdClient } from '../etcd-client.ts'
-import { wirePrefix, type WireRange } from '../key-pages.ts'
-import { retrying } from '../retries.ts'
-import { unlessAborted } from '../signals.ts'
-import { cancellationOf, watchAndResume, type ResumeOptions } from '../watch.ts'
+import { wirePrefix, type WireRange } from '../reads/key-pages.ts'
+import { retrying } from '../retries/retries.ts'
+import { unlessAborted } from '../time/signals.ts'
+import { cancellationOf, watchAndResume, type ResumeOptions } from '../watches/watch.ts'
 
 const { ASCEND, DESCEND } = pb.RangeRequest_SortOrder
 const { CREATE } = pb.RangeRequest_SortTarget

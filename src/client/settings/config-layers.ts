@@ -7,8 +7,8 @@ import type { KeyValue } from '../../codec/generated/mvccpb.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
 import { byKey, type FileEntry } from '../../transfer/file-keys.ts'
 import type { EtcdClient } from '../etcd-client.ts'
-import { wirePrefix } from '../key-pages.ts'
-import { RangeCache, type CacheUpdate } from '../range-cache.ts'
+import { wirePrefix } from '../reads/key-pages.ts'
+import { RangeCache, type CacheUpdate } from '../watches/range-cache.ts'
 
 export interface FolderState {
   readonly revision: number

@@ -1,6 +1,6 @@
 /** The types of `watchConfig`. Users import this file, so it has no code. */
 
-import type { SharedOptions } from '../cluster-address.ts'
+import type { SharedOptions } from '../transport/cluster-address.ts'
 
 type Issue = {
   readonly message: string

@@ -1,6 +1,6 @@
 /** `watchConfig`: folders of keys as an object that is always current. */
 
-import type { AnyKey } from '../cluster-address.ts'
+import type { AnyKey } from '../transport/cluster-address.ts'
 import { entryOptions, type EntryOptions } from '../library/entry-options.ts'
 import { asText } from '../library/key-text.ts'
 import { refuseExtra } from '../library/option-check.ts'

@@ -3,10 +3,10 @@
  * its bar, so all of them share one round of reports.
  */
 
-import { diagnose } from '../../client/diagnosis/diagnose.ts'
-import type { ClientFacts, ClusterFacts, ServerFacts } from '../../client/diagnosis/facts.ts'
-import { shortageFacts } from '../../client/diagnosis/shortages.ts'
-import { isKeyMemoryLow } from '../../client/diagnosis/storage-rules.ts'
+import { diagnose } from '../../diagnosis/diagnose.ts'
+import type { ClientFacts, ClusterFacts, ServerFacts } from '../../diagnosis/facts.ts'
+import { shortageFacts } from '../../diagnosis/shortages.ts'
+import { isKeyMemoryLow } from '../../diagnosis/storage-rules.ts'
 import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
 import { visibleName } from '../../config/texts.ts'
 import { problemWithAdministrator } from '../../server/apply/permission-check.ts'

@@ -1,7 +1,7 @@
 /** Turns a member's report into the facts that `quorate doctor` would gather from that member. */
 
-import { TIMED_OUT, type Seen, type ServerFacts } from '../../client/diagnosis/facts.ts'
-import { metricFacts } from '../../client/diagnosis/metric-facts.ts'
+import { TIMED_OUT, type Seen, type ServerFacts } from '../../diagnosis/facts.ts'
+import { metricFacts } from '../../diagnosis/metric-facts.ts'
 import type { MemberReport } from '../../codec/generated/quoratepb.ts'
 import type { Config } from '../../config/config.ts'
 import { exposedUrls } from '../../config/exposure.ts'

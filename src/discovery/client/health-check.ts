@@ -9,9 +9,9 @@ import {
   HealthCheckResponse_ServingStatus as ServingStatus,
   HealthService,
 } from '../../codec/generated/health.ts'
-import { connectionReason } from '../../client/dial-errors.ts'
+import { connectionReason } from '../../client/transport/dial-errors.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
-import { onAbort, unlessAborted } from '../../client/signals.ts'
+import { onAbort, unlessAborted } from '../../client/time/signals.ts'
 
 /** The signal aborts when the result is no longer awaited, so that the check can clean up. */
 export type HealthCheck = (signal: AbortSignal) => Promise<string>

@@ -4,8 +4,8 @@
  */
 
 import { reasonOf } from '../../base/reason.ts'
-import { unlessAborted } from '../../client/signals.ts'
-import { startLimit } from '../../client/time-limit.ts'
+import { unlessAborted } from '../../client/time/signals.ts'
+import { startLimit } from '../../client/time/time-limit.ts'
 import type { CheckResult } from '../check-results.ts'
 import type { HealthCheck } from './health-check.ts'
 

@@ -10,10 +10,10 @@
 
 import type { Key } from '../../base/key.ts'
 import { markKeyOf } from '../../base/mark-keys.ts'
-import { hasCode } from '../../client/client-call.ts'
+import { hasCode } from '../../client/transport/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import { isTemporary } from '../../client/retry-policy.ts'
-import type { ResumableWatch } from '../../client/watch.ts'
+import { isTemporary } from '../../client/retries/retry-policy.ts'
+import type { ResumableWatch } from '../../client/watches/watch.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue, type KeyValue } from '../../codec/generated/mvccpb.ts'
 import { STATUS } from '../../rpc/status.ts'

@@ -2,9 +2,9 @@
 
 import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
-import { Dialer } from '../../client/dial.ts'
+import { Dialer } from '../../client/transport/dial.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
-import { isTemporary } from '../../client/retry-policy.ts'
+import { isTemporary } from '../../client/retries/retry-policy.ts'
 import { checkTcp } from './health-check.ts'
 
 /** Loopback addresses, and those with a zone, such as fe80::1%eth0. */

@@ -5,9 +5,9 @@
 
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
-import type { DialTls } from '../../client/dial-options.ts'
+import type { DialTls } from '../../client/transport/dial-options.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
-import { sleep } from '../../client/signals.ts'
+import { sleep } from '../../client/time/signals.ts'
 import { memberIdOf } from '../cluster/member-id.ts'
 import type { Config } from '../../config/config.ts'
 import type { RegistryDiscovery, RegistryTls } from '../../config/discovery-settings.ts'
@@ -91,7 +91,7 @@ async function tlsOf(
   if (!isOn) return { ok: true, tls: undefined }
   const rejectUnauthorized = !isUnchecked
   if (caFile === '' && certFile === '') return { ok: true, tls: { rejectUnauthorized } }
-  const { clientCredentials } = await import('../../client/client-tls.ts')
+  const { clientCredentials } = await import('../../client/transport/client-tls.ts')
   try {
     const credentials = clientCredentials(caFile, certFile, keyFile, logger)
     return { ok: true, tls: { credentials, rejectUnauthorized } }

@@ -1,9 +1,9 @@
 /**
- * Keeps this member's memory stop (client/memory-stop.ts) in line with its memory. Each tick
+ * Keeps this member's memory stop (client/errors/memory-stop.ts) in line with its memory. Each tick
  * compares the two, so a lost proposal or an operator's disarm needs no special case.
  */
 
-import { isMemoryStop, memoryStopOf, ownerOfStop } from '../../client/memory-stop.ts'
+import { isMemoryStop, memoryStopOf, ownerOfStop } from '../../client/errors/memory-stop.ts'
 import {
   AlarmRequest_AlarmAction as AlarmAction,
   AlarmType,

@@ -18,7 +18,7 @@ import {
   REPOSITORY_RECORD,
   writeRepositoryRecord,
 } from '../../../src/backup/ownership/repository-record.ts'
-import { instantText } from '../../../src/client/local-time.ts'
+import { instantText } from '../../../src/client/time/local-time.ts'
 import { keyOf } from '../../../src/mvcc/kv.ts'
 import { founding } from '../../../src/server/bootstrap/origin.ts'
 import { recordingLogger } from '../../server/support/doubles.ts'

@@ -15,8 +15,8 @@ import type {
   TxnStep,
 } from '../../../src/client.ts'
 import { connect, registerService, watchConfig, watchService } from '../../../src/client.ts'
-import { ClientConnection } from '../../../src/client/connection.ts'
-import { wirePrefix } from '../../../src/client/key-pages.ts'
+import { ClientConnection } from '../../../src/client/transport/connection.ts'
+import { wirePrefix } from '../../../src/client/reads/key-pages.ts'
 import { WatchService } from '../../../src/codec/generated/etcdserverpb.ts'
 import { HistoryService } from '../../../src/codec/generated/historypb.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
@@ -32,7 +32,7 @@ import {
 } from '../../support/programs/programs.ts'
 import { TcpRelay } from '../../support/processes/tcp-relay.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
-import { ManualAlarmClock } from '../locks/manual-clock.ts'
+import { ManualAlarmClock } from '../time/manual-clock.ts'
 import {
   aborted,
   captureWarnings,

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { ClientError, connect, type AnyKey, type Client } from '../../../src/client.ts'
-import { Retries } from '../../../src/client/retries.ts'
+import { Retries } from '../../../src/client/retries/retries.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { freePort } from '../../support/processes/free-port.ts'
@@ -78,7 +78,7 @@ test('splits endpoints at commas, and names no flag when none answers', async ()
 
 test('recognizes the errors of another copy of the module, and no others', async () => {
   vi.resetModules()
-  const { ClientError: Copy } = await import('../../../src/client/client-error.ts')
+  const { ClientError: Copy } = await import('../../../src/client/errors/client-error.ts')
   class Subclass extends ClientError {}
   const error = new Copy('ERR_CLOSED', '')
   expect(Copy).not.toBe(ClientError)

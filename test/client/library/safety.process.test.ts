@@ -12,7 +12,7 @@ import { SeededRandom } from '../../support/seeded-random.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 import { TEST_SEED } from '../../support/test-seed.ts'
 import { until } from '../../support/until.ts'
-import { ManualAlarmClock } from '../locks/manual-clock.ts'
+import { ManualAlarmClock } from '../time/manual-clock.ts'
 import { aborted, codeOf, open, ttl } from './support.ts'
 
 const FAULTS = [

@@ -11,11 +11,11 @@ import type {
   ListOptions,
   LockOptions,
 } from '../../../src/client.ts'
-import { optionsOfAddress } from '../../../src/client/address-options.ts'
+import { optionsOfAddress } from '../../../src/client/library/address-options.ts'
 import { EtcdClient } from '../../../src/client/etcd-client.ts'
 import { openClient } from '../../../src/client/library/client-assembly.ts'
-import { MONOTONIC_CLOCK } from '../../../src/client/locks/alarm-clock.ts'
-import { onAbort } from '../../../src/client/signals.ts'
+import { MONOTONIC_CLOCK } from '../../../src/client/time/alarm-clock.ts'
+import { onAbort } from '../../../src/client/time/signals.ts'
 import { deferred } from '../../support/deferred.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
 

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
 import { PROGRESS_MS, WatchProgress } from '../../../src/client/library/watch-progress.ts'
-import { ManualAlarmClock } from '../locks/manual-clock.ts'
+import { ManualAlarmClock } from '../time/manual-clock.ts'
 
 test.each([
   [0, { version: '3.4.30' }],

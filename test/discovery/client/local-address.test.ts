@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { optionsOfAddress } from '../../../src/client/address-options.ts'
+import { optionsOfAddress } from '../../../src/client/library/address-options.ts'
 import { isOfThisMachine, localAddress } from '../../../src/discovery/client/local-address.ts'
 import { startServer } from '../../../src/embed.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'

@@ -3,13 +3,13 @@
  */
 
 import type { Key } from '../../../src/base/key.ts'
-import { CallError } from '../../../src/client/client-call.ts'
+import { CallError } from '../../../src/client/transport/client-call.ts'
 import type { EtcdClient } from '../../../src/client/etcd-client.ts'
 import * as pb from '../../../src/codec/generated/etcdserverpb.ts'
 import { encodeKeyValue, type KeyValue } from '../../../src/codec/generated/mvccpb.ts'
 import { etcdError, type ErrorName } from '../../../src/server/errors.ts'
 import { deferred } from '../../support/deferred.ts'
-import { ManualAlarmClock } from '../../client/locks/manual-clock.ts'
+import { ManualAlarmClock } from '../../client/time/manual-clock.ts'
 
 /** A `late` call fails and a `slow` one waits. Both take effect when the test runs them. */
 export const FATES = ['ok', 'lost', 'unanswered', 'late', 'slow'] as const

@@ -3,7 +3,7 @@
 import { describe, test, type TestContext } from 'vitest'
 import { keyFromText } from '../../../src/base/key.ts'
 import { EtcdClient } from '../../../src/client/etcd-client.ts'
-import { watchOnce } from '../../../src/client/watch.ts'
+import { watchOnce } from '../../../src/client/watches/watch.ts'
 import {
   registerService,
   startCluster,

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { keyFromText } from '../../../src/base/key.ts'
-import { CallError } from '../../../src/client/client-call.ts'
+import { CallError } from '../../../src/client/transport/client-call.ts'
 import { EtcdClient } from '../../../src/client/etcd-client.ts'
 import {
   decodeRangeResponse,

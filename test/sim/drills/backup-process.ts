@@ -6,7 +6,7 @@ import type { BackupStore } from '../../../src/backup/stores/backup-store.ts'
 import { ContinuousBackup } from '../../../src/backup/continuous/continuous-backup.ts'
 import type { BackupClock, BackupSource } from '../../../src/backup/ports.ts'
 import type { Retention } from '../../../src/backup/timelines/retention.ts'
-import { FeedCursor } from '../../../src/client/revision-feed.ts'
+import { FeedCursor } from '../../../src/client/watches/revision-feed.ts'
 import {
   decodeWatchResponse,
   encodeWatchResponse,

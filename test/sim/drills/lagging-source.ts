@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import type { BackupClock, BackupSource, StampRun } from '../../../src/backup/ports.ts'
-import { FeedCursor } from '../../../src/client/revision-feed.ts'
+import { FeedCursor } from '../../../src/client/watches/revision-feed.ts'
 import {
   decodeWatchResponse,
   encodeWatchResponse,

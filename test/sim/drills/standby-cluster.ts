@@ -4,7 +4,7 @@
  * heartbeats would make months too slow.
  */
 
-import type { RevisionSlice } from '../../../src/client/revision-feed.ts'
+import type { RevisionSlice } from '../../../src/client/watches/revision-feed.ts'
 import { AlarmType } from '../../../src/codec/generated/etcdserverpb.ts'
 import { decodeKeyValue } from '../../../src/codec/generated/mvccpb.ts'
 import {

@@ -5,7 +5,7 @@
  */
 
 import { reasonOf } from '../../../src/base/reason.ts'
-import { CallError } from '../../../src/client/client-call.ts'
+import { CallError } from '../../../src/client/transport/client-call.ts'
 import { PromotionRequest_Action as Action } from '../../../src/codec/generated/standbypb.ts'
 import { BrokenStandby } from '../../../src/standby/comparison.ts'
 import { Follower } from '../../../src/standby/follower.ts'

@@ -3,8 +3,12 @@
  */
 
 import { keyRange } from '../../../src/base/key-range.ts'
-import { FeedBreak, type FeedBatch, type FeedPosition } from '../../../src/client/revision-feed.ts'
-import { stubOf, type Channel } from '../../../src/client/stubs.ts'
+import {
+  FeedBreak,
+  type FeedBatch,
+  type FeedPosition,
+} from '../../../src/client/watches/revision-feed.ts'
+import { stubOf, type Channel } from '../../../src/client/transport/stubs.ts'
 import {
   AlarmRequest_AlarmAction as Action,
   AlarmType,

@@ -1,8 +1,12 @@
 /** The commands' client over simulated connections, so that their code runs unchanged. */
 
-import { CallError, type OutgoingCall, onlyAnswer } from '../../../src/client/client-call.ts'
+import {
+  CallError,
+  type OutgoingCall,
+  onlyAnswer,
+} from '../../../src/client/transport/client-call.ts'
 import { type ClientOptions, EtcdClient } from '../../../src/client/etcd-client.ts'
-import { isMemberFailure } from '../../../src/client/retry-policy.ts'
+import { isMemberFailure } from '../../../src/client/retries/retry-policy.ts'
 import type { Method } from '../../../src/rpc/engine.ts'
 import { STATUS, StatusError } from '../../../src/rpc/status.ts'
 import { Caller } from '../../server/support/recipe-bench.ts'

@@ -8,7 +8,7 @@
  */
 
 import { reasonOf } from '../../../src/base/reason.ts'
-import { isRefusal } from '../../../src/client/refusals.ts'
+import { isRefusal } from '../../../src/client/errors/refusals.ts'
 import { REAL_TIME } from '../../../src/standby/real-time.ts'
 import { standbyOver } from '../../../src/standby/standby-client.ts'
 import { BrokenStandby } from '../../../src/standby/comparison.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { Key } from '../../../base/key.ts'
-import { differenceOf, type Difference } from '../../../client/revert/differences.ts'
+import { differenceOf, type Difference } from '../../../revert/differences.ts'
 import { countUpTo, entryAt, versionAt, type KeyIndex } from '../../../mvcc/key-index.ts'
 import { decodeKeyValue, type KeyValue } from '../../../mvcc/kv.ts'
 import type { Store } from '../../../mvcc/store.ts'

@@ -1,7 +1,11 @@
 /** The product's client, connected straight to the methods of a member. It never repeats a call. */
 
 import { Pending } from '../../../../src/base/pending.ts'
-import { CallError, onlyAnswer, type OutgoingCall } from '../../../../src/client/client-call.ts'
+import {
+  CallError,
+  onlyAnswer,
+  type OutgoingCall,
+} from '../../../../src/client/transport/client-call.ts'
 import { EtcdClient } from '../../../../src/client/etcd-client.ts'
 import { MaintenanceService } from '../../../../src/codec/generated/etcdserverpb.ts'
 import type { Method, ResponseStream } from '../../../../src/rpc/engine.ts'

@@ -1,7 +1,7 @@
 /** A client that changes keys, leases and users at any member that serves. */
 
 import { keyFromBytes } from '../../../../src/base/key.ts'
-import { CallError } from '../../../../src/client/client-call.ts'
+import { CallError } from '../../../../src/client/transport/client-call.ts'
 import type { Serving } from './member-run.ts'
 import type { Site } from './site.ts'
 import type { Stage } from './stage.ts'
