@@ -13,7 +13,7 @@ export const LAYERS = [
   ['raft', 'mvcc', 'lease', 'auth', 'bbolt', 'codec', 'tls', 'resolver', 'memory'],
   ['storage', 'peer', 'rpc'],
   ['client'],
-  ['config'],
+  ['config', 'diagnosis', 'revert'],
   ['server'],
   ['gateway'],
   ['discovery', 'tracing', 'profiling', 'supervision'],
