@@ -49,14 +49,14 @@ const CHUNKS = [
   { name: 'base', test: /\/src\/base\/(assert|key-range|reason)\.ts$/ },
   {
     name: 'flags',
-    test: /\/src\/(cli\/(commands|output-errors|process-title)|config\/(help-layout|default-zone)|base\/(amounts|nearest-word|usage-error))\.ts$/,
+    test: /\/src\/(cli\/(commands|process\/(output-errors|process-title))|config\/(help-layout|default-zone)|base\/(amounts|nearest-word|usage-error))\.ts$/,
   },
   {
     name: 'codec',
     test: /\/src\/(codec\/generated\/etcdserverpb|rpc\/status)\.ts$/,
   },
   { name: 'client', test: /\/src\/client\/(etcd-client|errors\/no-room)\.ts$/ },
-  { name: 'cli', test: /\/src\/cli\/(dispatch|actions\/keys)\.ts$/ },
+  { name: 'cli', test: /\/src\/cli\/(dispatch|keys\/keys)\.ts$/ },
   // Without this, the search for a byte order mark would share a file with all of --encoding.
   { name: 'byte-order-mark', test: /\/@exodus\/bytes\/fallback\/encoding\.api\.js$/ },
   { name: 'aws-sdk', test: /\/node_modules\/@(aws|aws-sdk|smithy)\// },

@@ -97,7 +97,7 @@ function fenced(language, text) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const files = ['command-table.ts', 'outline.ts', 'tables/global-flags.ts']
+  const files = ['command-table.ts', 'syntax/outline.ts', 'syntax/global-flags.ts']
   const modules = await Promise.all(files.map((file) => importSource(`src/cli/${file}`)))
   const page = join(ROOT, 'docs', 'command-reference.md')
   writeFileSync(page, commandReference(Object.assign({}, ...modules)))

@@ -1,16 +1,16 @@
 /** All commands, by the sections in which help and the manual list them. */
 
 import { Help } from 'commander'
-import { shownIn, type CommandEntry, type CommandTable } from './command-spec.ts'
-import { AUTH_COMMANDS } from './tables/auth.ts'
-import { CLUSTER_COMMANDS } from './tables/cluster.ts'
-import { CONTEXT, LOGIN } from './tables/contexts.ts'
-import { COORDINATION_COMMANDS } from './tables/coordination.ts'
-import { DATA_COMMANDS } from './tables/data.ts'
-import { KEY_COMMANDS } from './tables/keys.ts'
-import { SETTINGS_COMMANDS } from './tables/settings.ts'
-import { TOOL_COMMANDS } from './tables/tools.ts'
-import { USAGE_COMMANDS } from './tables/usage.ts'
+import { shownIn, type CommandEntry, type CommandTable } from './syntax/command-spec.ts'
+import { AUTH_COMMANDS } from './access/access-table.ts'
+import { CLUSTER_COMMANDS } from './cluster/cluster-table.ts'
+import { CONTEXT, LOGIN } from './contexts/contexts-table.ts'
+import { COORDINATION_COMMANDS } from './coordination/coordination-table.ts'
+import { DATA_COMMANDS } from './data/data-table.ts'
+import { KEY_COMMANDS } from './keys/keys-table.ts'
+import { SETTINGS_COMMANDS } from './settings/settings-table.ts'
+import { TOOL_COMMANDS } from './tools/tools-table.ts'
+import { USAGE_COMMANDS } from './usage/usage-table.ts'
 
 /** The manual describes every table, so no table can contain it. */
 const MANUAL: CommandEntry = {

@@ -1,6 +1,6 @@
 /** Distinguishes a client command from a server start, which loads none of the commands. */
 
-import { splitCommand } from './command-name.ts'
+import { splitCommand } from './syntax/command-name.ts'
 
 /** `quorate help get` means `quorate get --help`. */
 export function inFlags(words: readonly string[]): readonly string[] {

@@ -1,10 +1,10 @@
 /** `quorate manual`: prints the manual page in roff, from the tables that drive `--help`. */
 
 import { packageVersion } from '../config/version.ts'
-import type { CommandTable } from './command-spec.ts'
-import { outlinesOf, serverFlags, type Outline, type ServerFlag } from './outline.ts'
-import { print } from './output.ts'
-import { CONNECTION_FLAGS, HEX_FLAG, variableOf, writeOutFlag } from './tables/global-flags.ts'
+import type { CommandTable } from './syntax/command-spec.ts'
+import { outlinesOf, serverFlags, type Outline, type ServerFlag } from './syntax/outline.ts'
+import { print } from './process/output.ts'
+import { CONNECTION_FLAGS, HEX_FLAG, variableOf, writeOutFlag } from './syntax/global-flags.ts'
 
 const DESCRIPTION = [
   'Without a command, quorate runs a server: one member of a cluster that replicates its keys ' +

@@ -1,6 +1,6 @@
 /** The program behind `quorate`: runs a client command or a server, and loads only that one. */
 
-import { splitCommand } from '../cli/command-name.ts'
+import { splitCommand } from '../cli/syntax/command-name.ts'
 import { inFlags, runCommand } from '../cli/commands.ts'
 import { keepFootprintSmall } from './runtime/small-footprint.ts'
 

@@ -8,8 +8,8 @@
 
 import { readFileSync, statSync, writeFile } from 'node:fs'
 import type { Logger } from '../base/ports.ts'
-import { handleOutputErrors } from '../cli/output-errors.ts'
-import { hideSecretsInTitle } from '../cli/process-title.ts'
+import { handleOutputErrors } from '../cli/process/output-errors.ts'
+import { hideSecretsInTitle } from '../cli/process/process-title.ts'
 import { parseCommandLine, type Config } from '../config/config.ts'
 import { EXPOSED, exposedUrls } from '../config/exposure.ts'
 import type { Environment } from '../config/given-settings.ts'

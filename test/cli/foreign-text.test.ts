@@ -1,7 +1,7 @@
 /** Text that somebody else chose must not control the terminal, or forge a line. */
 
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { warn } from '../../src/cli/output.ts'
+import { warn } from '../../src/cli/process/output.ts'
 import { startServer, type Server } from '../../src/embed.ts'
 import { PATIENT_TIMEOUTS } from '../support/patience.ts'
 import { runInProcess } from './in-process.ts'

@@ -1,8 +1,8 @@
 /** Commands whose endpoint sends each new connection to the next member. */
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { clientOptions } from '../../src/cli/client-options.ts'
-import { gatherFacts } from '../../src/cli/doctor/gather.ts'
+import { clientOptions } from '../../src/cli/connection/client-options.ts'
+import { gatherFacts } from '../../src/cli/cluster/doctor/gather.ts'
 import { PATIENCE_MS, PATIENT_FLAGS } from '../support/patience.ts'
 import type { ProcessCluster } from '../support/processes/cluster.ts'
 import { NOBODY, type ClusterMember } from '../support/processes/cluster-member.ts'

@@ -4,7 +4,7 @@
 
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { withoutSecrets } from '../../src/cli/process-title.ts'
+import { withoutSecrets } from '../../src/cli/process/process-title.ts'
 import { PATIENT_TIMEOUTS } from '../support/patience.ts'
 import type { Child } from '../support/processes/child-process.ts'
 import { TestBed, type RunningServer } from '../support/processes/test-bed.ts'

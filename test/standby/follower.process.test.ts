@@ -9,7 +9,7 @@ import { CallFailure, type Source, type StandbyPorts } from '../../src/standby/p
 import { promote } from '../../src/standby/promotion.ts'
 import { Replicator } from '../../src/standby/replicator.ts'
 import { standbyMetrics } from '../../src/standby/standby-metrics.ts'
-import { withHint } from '../../src/cli/client-command.ts'
+import { withHint } from '../../src/cli/connection/client-command.ts'
 import { CallError } from '../../src/client/transport/client-call.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { startCluster, startServer } from '../../src/embed.ts'

@@ -6,12 +6,12 @@ import { withClient } from '../../client/endpoints.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import { shortId } from '../../server/short-id.ts'
-import { clientOptions, type ClientFlags } from '../client-options.ts'
-import { addConnectionFlags, clientCommand } from '../command-builder.ts'
-import type { ValueKind } from '../command-spec.ts'
-import { parseFlags } from '../flag-forms.ts'
-import { Input } from '../input.ts'
-import { keyOfText, textOfKey } from '../raw-text.ts'
+import { clientOptions, type ClientFlags } from '../connection/client-options.ts'
+import { addConnectionFlags, clientCommand } from '../syntax/command-builder.ts'
+import type { ValueKind } from '../syntax/command-spec.ts'
+import { parseFlags } from '../syntax/flag-forms.ts'
+import { Input } from '../process/input.ts'
+import { keyOfText, textOfKey } from '../process/raw-text.ts'
 import type { Candidate } from './position.ts'
 
 type Fetch = (client: EtcdClient, typed: string) => Promise<readonly Candidate[]>
@@ -70,7 +70,7 @@ export async function clusterNames(
 }
 
 async function savedContexts(): Promise<readonly Candidate[]> {
-  const { contextNames } = await import('../contexts/context-store.ts')
+  const { contextNames } = await import('../connection/context-store.ts')
   return (await contextNames().catch(() => [])).map((text) => ({ text }))
 }
 

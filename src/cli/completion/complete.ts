@@ -1,8 +1,8 @@
 /** `quorate __complete SHELL LINE [REPLACED]`: answers the completion scripts. */
 
-import { print } from '../output.ts'
+import { print } from '../process/output.ts'
 import { positionOf, type Candidate } from './position.ts'
-import { quotedForBash, splitLine, type Shell } from './shell-words.ts'
+import { quotedForBash, splitLine, type Shell } from '../syntax/shell-words.ts'
 
 /** Control characters, direction marks and invalid UTF-8: a shell cannot show them faithfully. */
 const UNPRINTABLE = /[\p{Cc}\p{Cs}\p{Bidi_Control}\p{Zl}\p{Zp}\p{Co}]/u

@@ -1,9 +1,9 @@
 /** Works out from the tables which word belongs at the cursor. */
 
-import type { FlagSpec, ValueSpec } from '../command-spec.ts'
+import type { FlagSpec, ValueSpec } from '../syntax/command-spec.ts'
 import { COMMANDS } from '../command-table.ts'
-import { outlinesOf, serverFlags, type Outline } from '../outline.ts'
-import { CONNECTION_FLAGS, HEX_FLAG, writeOutFlag } from '../tables/global-flags.ts'
+import { outlinesOf, serverFlags, type Outline } from '../syntax/outline.ts'
+import { CONNECTION_FLAGS, HEX_FLAG, writeOutFlag } from '../syntax/global-flags.ts'
 
 export interface Candidate {
   readonly text: string

@@ -6,9 +6,9 @@ import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { withClient } from '../../client/endpoints.ts'
 import { LoginService } from '../../codec/generated/loginpb.ts'
-import { checkCredentials, clientOptions } from '../client-options.ts'
-import type { Invocation } from '../command-spec.ts'
-import { jsonLine, print, printText, warn } from '../output.ts'
+import { checkCredentials, clientOptions } from '../connection/client-options.ts'
+import type { Invocation } from '../syntax/command-spec.ts'
+import { jsonLine, print, printText, warn } from '../process/output.ts'
 import {
   addContext,
   contextFolder,
@@ -17,8 +17,8 @@ import {
   readContext,
   removeContext,
   type SavedContext,
-} from './context-store.ts'
-import { readLogin, type SavedLogin } from './saved-login.ts'
+} from '../connection/context-store.ts'
+import { readLogin, type SavedLogin } from '../connection/saved-login.ts'
 
 /** `context remove` has no flags for time limits. */
 const LOGOUT_MS = 5000

@@ -10,10 +10,10 @@ import type { Stub } from '../../client/transport/stubs.ts'
 import { LoginService } from '../../codec/generated/loginpb.ts'
 import { isProtectedUrl } from '../../config/oidc-issuers.ts'
 import { STATUS } from '../../rpc/status.ts'
-import type { Invocation } from '../command-spec.ts'
-import { printText, warn } from '../output.ts'
-import { hasOwnLogin, readContext } from './context-store.ts'
-import { loginClient, saveLogin } from './saved-login.ts'
+import type { Invocation } from '../syntax/command-spec.ts'
+import { printText, warn } from '../process/output.ts'
+import { hasOwnLogin, readContext } from '../connection/context-store.ts'
+import { loginClient, saveLogin } from '../connection/saved-login.ts'
 
 const WAIT_MINUTES = 10
 const OPENERS: Partial<Record<NodeJS.Platform, readonly string[]>> = {

@@ -1,6 +1,6 @@
 /** `-w fields`: one `"Name" : value` line for each field, in the order of a layout. */
 
-import { textOfBytes } from '../raw-text.ts'
+import { textOfBytes } from '../process/raw-text.ts'
 import { leaseText, quote } from './go-text.ts'
 import { isList, type DecodedMessage, type Value } from './message.ts'
 

@@ -2,7 +2,7 @@
 
 import { UsageError } from '../../base/usage-error.ts'
 import { hasControls } from '../../config/texts.ts'
-import { textOfByte } from '../raw-text.ts'
+import { textOfByte } from '../process/raw-text.ts'
 
 const CONTROLS = '\x07\b\f\n\r\t\v\\"'
 const LETTERS = 'abfnrtv\\"'

@@ -6,8 +6,8 @@ import {
   decodeLeaseRevokeResponse,
   encodeResponseHeader,
 } from '../../codec/generated/etcdserverpb.ts'
-import type { OutputFlags } from '../command-spec.ts'
-import { print, type Line } from '../output.ts'
+import type { OutputFlags } from '../syntax/command-spec.ts'
+import { print, type Line } from '../process/output.ts'
 import { fieldLines } from './fields.ts'
 import { jsonText, responseJson } from './json.ts'
 import { decodeMessage, type Value } from './message.ts'

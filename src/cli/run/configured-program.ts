@@ -10,7 +10,7 @@ import type { ApplyContext, SettingsConsumer } from '../../client/settings/follo
 import { onAbort, sleep } from '../../client/time/signals.ts'
 import type { Variables } from '../../supervision/program.ts'
 import { SupervisedProgram } from '../../supervision/supervised-program.ts'
-import { warn } from '../output.ts'
+import { warn } from '../process/output.ts'
 import type { RestartFlags, Rollout } from './rollout.ts'
 import { variablesOf } from './variables.ts'
 

@@ -1,10 +1,10 @@
 /** `quorate run`, and the part that `service run --env` shares with it. */
 
 import { UsageError } from '../../base/usage-error.ts'
-import { withInterruption } from '../actions/interruption.ts'
+import { withInterruption } from '../process/interruption.ts'
 import type { ConfigFollower } from '../../client/settings/config-follower.ts'
-import type { Invocation } from '../command-spec.ts'
-import { followerOf, type FollowerFlags } from '../settings-follower.ts'
+import type { Invocation } from '../syntax/command-spec.ts'
+import { followerOf, type FollowerFlags } from '../connection/settings-follower.ts'
 import { ConfiguredProgram, type ProgramSpec } from './configured-program.ts'
 import { plainRollout, type RestartFlags } from './rollout.ts'
 

@@ -4,7 +4,7 @@ import { mergeLayers, type FolderState } from '../../client/settings/config-laye
 import type { Variables } from '../../supervision/program.ts'
 import { toText, type Bytes } from '../../transfer/byte-text.ts'
 import { nameOf, type FileEntry } from '../../transfer/file-keys.ts'
-import { LOGIN_VARIABLES } from '../tables/global-flags.ts'
+import { LOGIN_VARIABLES } from '../syntax/global-flags.ts'
 import { choosesCode } from './code-variables.ts'
 
 /** Linux limits one `NAME=value`, with its final zero byte, and macOS all of them together. */

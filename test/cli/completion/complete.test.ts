@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { quotedForBash, splitLine } from '../../../src/cli/completion/shell-words.ts'
+import { quotedForBash, splitLine } from '../../../src/cli/syntax/shell-words.ts'
 import { startServer, type Server } from '../../../src/embed.ts'
 import { freePort } from '../../support/processes/free-port.ts'
 import { runInProcess } from '../in-process.ts'

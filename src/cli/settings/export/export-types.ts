@@ -1,0 +1,31 @@
+/** The flags of `export`, and the inputs of its file. */
+
+import type { ServiceInstance } from '../../../discovery/service-instance.ts'
+import type { FileEntry } from '../../../transfer/file-keys.ts'
+import type { FileFormat } from '../../../transfer/formats.ts'
+import type { Invocation } from '../../syntax/command-spec.ts'
+import type { FollowerFlags } from '../../connection/settings-follower.ts'
+
+export interface ExportFlags extends FollowerFlags {
+  readonly output?: string
+  readonly format?: FileFormat | 'dir' | 'spring' | 'shell'
+  readonly template?: string
+  readonly service?: readonly string[]
+  readonly zone: string
+  readonly watch?: boolean
+  readonly check?: string
+  readonly onChange?: string
+  readonly execTimeout: number
+  readonly mode?: number
+}
+
+export type ExportInvocation = Invocation<readonly [folders: readonly string[]], ExportFlags>
+
+/** The keys of each folder, in key order and by their names below the folder. */
+export type Layers = readonly (readonly FileEntry[])[]
+
+/** The healthy instances of each service. */
+export type InstanceLists = Readonly<Record<string, readonly ServiceInstance[]>>
+
+/** Returns the file's content, or throws if the inputs do not fit. */
+export type Renderer = (layers: Layers, services: InstanceLists) => Uint8Array | Promise<Uint8Array>

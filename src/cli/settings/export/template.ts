@@ -1,0 +1,101 @@
+/** Renders a Liquid template, which sees only its data: it reads no file and runs no code. */
+
+import { readFile } from 'node:fs/promises'
+import { Context, Liquid, toValue, toValueSync, Value, type Emitter } from 'liquidjs'
+import { reasonOf } from '../../../base/reason.ts'
+import { UsageError } from '../../../base/usage-error.ts'
+import { mergeLayers } from '../../../client/settings/config-layers.ts'
+import { configValue } from '../../../client/settings/config-value.ts'
+import { addressOf, type ServiceInstance } from '../../../discovery/service-instance.ts'
+import { shellQuoted } from '../../../transfer/env-format.ts'
+import { decodeFile } from '../../../transfer/file-text.ts'
+import type { InstanceLists, Layers, Renderer } from './export-types.ts'
+
+const TEMPLATE_MAX = 1024 * 1024
+/** Limits the characters of the output, and the characters and items that filters create. */
+const SIZE_MAX = 16 * 1024 * 1024
+const RENDER_MS = 5000
+const DEFAULT_WEIGHT = 100
+
+// Liquid's own option for `missing | default: 1` would also let a misspelled name pass in an `if`.
+// oxlint-disable-next-line typescript/unbound-method
+const evaluate = Value.prototype.value
+Value.prototype.value = function (this: Value, context) {
+  return evaluate.call(this, context, this.filters[0]?.name === 'default')
+}
+
+export async function loadTemplate(path: string): Promise<Renderer> {
+  const liquid = newEngine()
+  const failure = (error: unknown): string => `the template ${path}: ${reasonOf(error)}`
+  const parts = await readFile(path)
+    .then((file) => liquid.parse(decodeFile(file)))
+    .catch((error: unknown) => Promise.reject(new UsageError(failure(error))))
+  return async (layers, services) => {
+    const context = new Context(
+      await dataOf(layers, services),
+      liquid.options,
+      { sync: true },
+      { liquid },
+    )
+    const output = new TextOutput()
+    try {
+      toValueSync(liquid.renderer.renderTemplates(parts, context, output))
+    } catch (error) {
+      throw new Error(failure(error))
+    }
+    return Buffer.from(output.buffer)
+  }
+}
+
+function newEngine(): Liquid {
+  const liquid = new Liquid({
+    strictVariables: true,
+    strictFilters: true,
+    ownPropertyOnly: true,
+    templates: {},
+    parseLimit: TEMPLATE_MAX,
+    memoryLimit: SIZE_MAX,
+    renderLimit: RENDER_MS,
+  })
+  for (const tag of ['include', 'render', 'layout']) Reflect.deleteProperty(liquid.tags, tag)
+  liquid.registerFilter('shell', (value: unknown) => shellQuoted(textOf(value)))
+  return liquid
+}
+
+class TextOutput implements Emitter {
+  buffer = ''
+
+  write(value: unknown): void {
+    this.buffer += textOf(value)
+    if (this.buffer.length > SIZE_MAX) throw new Error('the output is larger than 16 MiB')
+  }
+}
+
+/** Liquid would print a map as "[object Object]", and run the items of a list together. */
+function textOf(given: unknown): string {
+  const value = toValue(given) as object | string | number | boolean | null | undefined
+  if (typeof value !== 'object' || value === null) return String(value ?? '')
+  if (Buffer.isBuffer(value)) throw new Error('the value is not UTF-8')
+  throw new Error('the value is a list or a map; loop over it, or add "| json"')
+}
+
+async function dataOf(layers: Layers, lists: InstanceLists): Promise<object> {
+  const { value: settings, documents } = await configValue(mergeLayers(layers))
+  const broken = [...documents].find(([, problem]) => problem !== undefined)
+  if (broken) throw new Error(`${broken[0]} does not parse: ${broken[1]}`)
+  const services = Object.entries(lists).map(([name, all]) => [name, all.map(fieldsOf)] as const)
+  hideSizes(settings)
+  return { settings, services: Object.fromEntries(services) }
+}
+
+function fieldsOf(instance: ServiceInstance): object {
+  const { id, host, port, weight = DEFAULT_WEIGHT, tags = [], meta = {} } = instance
+  return { id, host, port, address: addressOf(instance), weight, tags, meta }
+}
+
+/** For a missing setting `cache/size`, Liquid would answer with the number of keys in `cache`. */
+function hideSizes(node: unknown): void {
+  if (typeof node !== 'object' || node === null || Buffer.isBuffer(node)) return
+  Object.values(node).forEach(hideSizes)
+  if (!Array.isArray(node) && !Object.hasOwn(node, 'size')) Object.defineProperty(node, 'size', {})
+}

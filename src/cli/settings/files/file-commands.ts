@@ -1,0 +1,292 @@
+/** `diff` and `apply`: a folder of keys, and the file or the folder that it should equal. */
+
+import { counted, keysText } from '../../../base/amounts.ts'
+import type { Key } from '../../../base/key.ts'
+import { liveStateText } from '../../../base/mark-keys.ts'
+import { reasonOf } from '../../../base/reason.ts'
+import { UsageError } from '../../../base/usage-error.ts'
+import type { KeyPages } from '../../../client/reads/key-pages.ts'
+import { differencesOf, isWritten, type States } from '../../../revert/differences.ts'
+import { RemoteKeys } from '../../../revert/remote-keys.ts'
+import type { KeyValue } from '../../../codec/generated/mvccpb.ts'
+import { visible } from '../../../config/texts.ts'
+import type { FileEntry } from '../../../transfer/file-keys.ts'
+import type { PlacedKeys } from '../../../transfer/formats.ts'
+import { rangeOf } from '../../requests/request.ts'
+import type { Invocation } from '../../syntax/command-spec.ts'
+import { attachMessage, type MessageFlags } from '../../requests/message-flag.ts'
+import { print, warn } from '../../process/output.ts'
+import { confirm } from '../../review/question.ts'
+import { keyOfText } from '../../process/raw-text.ts'
+import { keyText, listLines, previewLines } from '../../formats/revert-text.ts'
+import {
+  EXIT_KEYS_LEFT,
+  revertLine,
+  review,
+  stateReader,
+  warnOfRoom,
+  writeReviewed,
+  type Goal,
+  type Review,
+  type WriteResult,
+} from '../../review/reviewed-write.ts'
+import { SHOWN } from '../../review/tally.ts'
+import type { DiffFlags } from '../../formats/value-diff.ts'
+import { changeSince } from './folder-changes.ts'
+import { checkFolders, rulesOf } from './folder-schemas.ts'
+import { folderOf, sourceOf, type KeySourceFlags } from './key-sources.ts'
+import { warnOfLeftBehind } from './left-behind.ts'
+
+interface FileFlags extends DiffFlags, KeySourceFlags, MessageFlags {
+  readonly schema?: string
+  readonly prune?: boolean
+  readonly force?: boolean
+  readonly dryRun?: boolean
+  readonly yes?: boolean
+  readonly wait?: number
+  readonly ifUnchangedSince?: number
+}
+
+type FileInvocation = Invocation<readonly [folder: string, file?: string], FileFlags>
+
+interface FolderGoal extends Goal {
+  readonly source: PlacedKeys
+  readonly compare: NonNullable<Goal['compare']>
+  /** Whether a key that the source lacks is deleted. */
+  readonly isPruned: (key: Key) => boolean
+}
+
+interface FolderReview extends Review {
+  /** The keys that the goal names, but that belong to a lease now. */
+  readonly blocked: ReadonlySet<Key>
+}
+
+const EXIT_CHANGED = 4
+const EXIT_UNPROVEN = 5
+const PAGE_KEYS = 1000
+/** A revision, a version and a lease mean nothing in a file. */
+const UNWRITTEN = { createRevision: 0, modRevision: 0, version: 0, lease: 0n }
+
+export async function diffFolder(invocation: FileInvocation): Promise<number> {
+  const goal = await goalOf(invocation, true)
+  const reviewed = await reviewFolder(invocation, goal, Infinity)
+  const code = reviewed.total + reviewed.blocked.size + goal.source.doubtful > 0 ? 1 : 0
+  // A reader that stops early, as `| head` does, must not make the two look equal.
+  if (code !== 0) process.stdout.prependOnceListener('error', () => process.exit(code))
+  printReview(invocation, reviewed)
+  print([`Compared with revision ${reviewed.base}`])
+  checkSchemas(reviewed)
+  await checkFolderSchemas(invocation, goal, reviewed)
+  if (reviewed.refused.skipped > 0) {
+    throw new Error(`the server would refuse ${keysText(reviewed.refused.skipped)} as too large`)
+  }
+  return code
+}
+
+export async function applyToFolder(invocation: FileInvocation): Promise<number> {
+  const { args, flags } = invocation
+  if (args[1] === '-' && !flags.yes && !flags.dryRun) {
+    throw new UsageError('the file takes standard input, so confirm with --yes')
+  }
+  await attachMessage(invocation)
+  const goal = await goalOf(invocation, flags.prune === true)
+  if (goal.count + goal.source.skipped.size === 0 && !flags.force) {
+    throw new Error('nothing was changed: the source has no keys; if that is right, add --force')
+  }
+  const reviewed = await reviewFolder(invocation, goal)
+  const { counts, keyCount, total, refused } = reviewed
+  printReview(invocation, reviewed)
+  checkSchemas(reviewed)
+  await checkFolderSchemas(invocation, goal, reviewed)
+  await warnOfCopy(invocation, goal, reviewed)
+  const before = keyCount - counts.leased
+  if (counts.delete - counts.restore > before / 2 && !flags.force) {
+    const loss = `this would delete ${counts.delete} of the folder's ${keysText(before)}`
+    throw new Error(`nothing was changed: ${loss}; if the source is complete, add --force`)
+  }
+  if (await hasChanged(invocation, goal, reviewed)) return EXIT_CHANGED
+  if (flags.dryRun) return refused.skipped + goal.source.doubtful > 0 ? EXIT_KEYS_LEFT : 0
+  if (total > 0 && !flags.yes) {
+    await confirm(invocation, `Write ${keysText(total - refused.skipped)}?`)
+    if (await hasChanged(invocation, goal, reviewed)) return EXIT_CHANGED
+  }
+  const left = reviewed.blocked.size + goal.source.doubtful > 0 ? EXIT_KEYS_LEFT : 0
+  if (flags.wait === undefined) return (await write(invocation, goal, reviewed)).code || left
+  return (await writeAndWait(invocation, goal, reviewed, flags.wait)) || left
+}
+
+async function write(
+  invocation: FileInvocation,
+  goal: Goal,
+  reviewed: Review,
+): Promise<WriteResult> {
+  if (reviewed.total === 0) return { code: 0, revision: reviewed.base, undo: [] }
+  const folder = folderOf(invocation.args[0])
+  return writeReviewed(invocation, goal, reviewed, {
+    doing: 'writing',
+    done: 'Wrote',
+    undo: (revision) => revertLine(invocation, folder, ['--prefix', '--rev', String(revision)]),
+    finish: 'run this command again',
+    explain: (error) => error,
+  })
+}
+
+async function writeAndWait(
+  invocation: FileInvocation,
+  goal: FolderGoal,
+  reviewed: Review,
+  timeoutMs: number,
+): Promise<number> {
+  const { RolloutWait } = await import('./rollout-wait.ts')
+  const wait = await RolloutWait.begin(invocation.client, goal.range)
+  const written = new Set<Key>()
+  const onWritten = (key: Key): void => void written.add(key)
+  const { code, revision, undo } = await write(invocation, { ...goal, onWritten }, reviewed)
+  try {
+    const applied = await wait.finish(revision, timeoutMs)
+    if (applied > revision) await checkStillInEffect(invocation, goal, written, applied)
+    return code
+  } catch (error) {
+    warn(`Error: ${visible(reasonOf(error))}`)
+    print(undo)
+    return EXIT_UNPROVEN
+  }
+}
+
+/**
+ * A follower that runs with a later revision may have rejected or skipped ours, so that revision
+ * must still have the written keys. If none were written, it must have all.
+ */
+async function checkStillInEffect(
+  { client }: FileInvocation,
+  goal: FolderGoal,
+  written: ReadonlySet<Key>,
+  revision: number,
+): Promise<void> {
+  const read = stateReader(new RemoteKeys(client), goal.range)
+  const states = { past: read(goal.state), base: read(revision) }
+  for await (const page of goal.compare(states)) {
+    const lost = page.find((one) => (written.size === 0 ? isWritten(one) : written.has(one.key)))
+    if (lost === undefined) continue
+    throw new Error(`somebody has changed ${keyText(lost.key)} again, and followers run with that`)
+  }
+}
+
+async function hasChanged(
+  { flags, client }: FileInvocation,
+  { range }: Goal,
+  { counts, total }: Review,
+): Promise<boolean> {
+  // A job that is repeated after its own write has nothing to overwrite.
+  if (flags.ifUnchangedSince === undefined || total === 0) return false
+  const change = await changeSince(client, range, flags.ifUnchangedSince, counts.restore > 0)
+  if (change !== undefined)
+    warn(`Error: nothing was changed: ${change}; review it again with "quorate diff"`)
+  return change !== undefined
+}
+
+async function warnOfCopy(
+  { args, flags, client }: FileInvocation,
+  { source }: FolderGoal,
+  { keyCount }: Review,
+): Promise<void> {
+  if (flags.fromPrefix === undefined || args[1] !== undefined) return
+  await warnOfLeftBehind(client, {
+    source: keyOfText(folderOf(flags.fromPrefix)),
+    target: keyOfText(folderOf(args[0])),
+    keys: source.entries.map(({ key }) => key),
+    isNew: keyCount === 0,
+  })
+}
+
+async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<FolderGoal> {
+  const source = await sourceOf(invocation).catch((error: unknown) => {
+    // With a file, no server is involved yet, so the input is at fault.
+    throw invocation.args[1] === undefined ? error : new UsageError(reasonOf(error))
+  })
+  const { entries, skipped } = source
+  const isPruned = (key: Key): boolean =>
+    (prunes || source.isInList?.(key) === true) && !skipped.has(key)
+  const recordOf = ({ key, value }: FileEntry): KeyValue => ({
+    ...UNWRITTEN,
+    key,
+    value: Buffer.from(value, 'latin1'),
+  })
+  return {
+    range: rangeOf([folderOf(invocation.args[0])], { prefix: true }),
+    count: entries.length,
+    source,
+    isPruned,
+    async *state(): KeyPages {
+      for (let at = 0; at < entries.length; at += PAGE_KEYS) {
+        yield entries.slice(at, at + PAGE_KEYS).map(recordOf)
+      }
+    },
+    async *compare(states: States) {
+      for await (const page of differencesOf(states)) {
+        yield page.filter(({ kind, key, past }) => past || kind === 'leased' || isPruned(key))
+      }
+    },
+  }
+}
+
+async function reviewFolder(
+  invocation: FileInvocation,
+  goal: Goal,
+  shown = SHOWN,
+): Promise<FolderReview> {
+  const blocked = new Set<Key>()
+  const reviewed = await review(invocation, goal, shown, (page) => {
+    for (const { kind, key, past } of page) {
+      if (past && kind === 'leased') blocked.add(key)
+    }
+  })
+  return { ...reviewed, blocked }
+}
+
+/** The server would refuse a bad value anyway, but only after the earlier transactions. */
+function checkSchemas({ problems, refused }: Review): void {
+  for (const problem of problems) warn(visible(problem))
+  const count = refused.counts['bad-value']
+  if (count > 0) throw new Error(`nothing was changed: ${keysText(count)} would break a schema`)
+}
+
+/** The server cannot check these, because a folder may be incomplete between two writes. */
+async function checkFolderSchemas(
+  { args, flags, client }: FileInvocation,
+  { source, isPruned }: FolderGoal,
+  { base, refused, blocked }: FolderReview,
+): Promise<void> {
+  const folder = keyOfText(folderOf(args[0]))
+  const entries = source.entries.filter(({ key }) => !blocked.has(key))
+  const change = { folder, revision: base, entries, isPruned }
+  let broken = 0
+  for (const rule of await rulesOf(client, folder, flags.schema)) {
+    const { count, badCount, problems } = await checkFolders(client, rule, change)
+    problems.forEach(warn)
+    if (badCount > 0) broken++
+    if (count > 0 && refused.skipped > 0) {
+      throw new Error('nothing was changed: a value is too large, and the folder has a schema')
+    }
+  }
+  if (broken > 0)
+    throw new Error(`nothing was changed: the result would break ${counted(broken, 'schema')}`)
+}
+
+function printReview({ args, flags }: FileInvocation, reviewed: FolderReview): void {
+  const { blocked } = reviewed
+  const live = liveStateText(folderOf(args[0]))
+  const others = reviewed.counts.leased - blocked.size
+  if (others > 0) warn(`leaving ${keysText(others)} ${live}`)
+  const lines = [
+    ...previewLines(reviewed, { ...flags, create: 'add' }),
+    ...listLines(
+      `Cannot write ${keysText(blocked.size)} ${live}`,
+      blocked.size,
+      [...blocked].slice(0, SHOWN),
+    ),
+    ...reviewed.refused.linesOf('too-large', 'Cannot write'),
+  ]
+  print(lines.length > 0 ? lines : ['Nothing to change.'])
+  warnOfRoom(reviewed)
+}

@@ -1,0 +1,235 @@
+/** The commands for applications' settings. */
+
+import { InvalidArgumentError } from 'commander'
+import { DEFAULT_ZONE } from '../../config/default-zone.ts'
+import type { CommandEntry, FlagSpec, ValueSpec } from '../syntax/command-spec.ts'
+import type * as Schemas from './schemas.ts'
+import type * as Files from './files/file-commands.ts'
+import { append, parseNonEmpty, parseRevision, parseTimeout } from '../syntax/value-parsers.ts'
+import { RUN } from '../run/run-table.ts'
+import { DIFF_FLAGS, FOLLOWER_FLAGS, MESSAGE } from '../syntax/shared-flags.ts'
+
+const files = (): Promise<typeof Files> => import('./files/file-commands.ts')
+const schemas = (): Promise<typeof Schemas> => import('./schemas.ts')
+
+const PATTERN: ValueSpec = {
+  syntax: '<pattern>',
+  help: 'keys, with * for any part of a name and a final ** for any rest; a final / for whole folders',
+  kind: 'key',
+}
+const OWN = { formats: ['simple'], isExtension: true } as const
+const FOLDER: ValueSpec = {
+  syntax: '<folder>',
+  help: 'a key prefix; a missing final / is added',
+  kind: 'key',
+}
+const FORMATS = ['yaml', 'json', 'env', 'properties', 'dir']
+const FORMAT: FlagSpec = {
+  syntax: '--format <format>',
+  help: "the file's format, if its name does not tell",
+  choices: FORMATS,
+}
+const SOURCE = {
+  args: [
+    FOLDER,
+    { syntax: '[file]', help: 'a file, a directory, or - for standard input', kind: 'file' },
+  ],
+  flags: [
+    {
+      syntax: '--from-prefix <folder>',
+      help: 'take the keys of this folder, in the cluster or in the file',
+      kind: 'key',
+    },
+    { ...FORMAT, choices: [...FORMATS, 'consul', 'key-list'] },
+    {
+      syntax: '--layout <layout>',
+      help: 'store a list as one key with JSON (the default), or as Traefik reads it',
+      choices: ['json', 'traefik'],
+    },
+    {
+      syntax: '--encoding <name>',
+      help: 'the encoding of a file that is not UTF-8, such as latin1 or gbk',
+    },
+    {
+      syntax: '--profile <names>',
+      help: "merge a Spring file's documents for these profiles, separated by commas",
+      parse: appendNames,
+    },
+    {
+      syntax: '--lock-keys <action>',
+      help: 'how to treat names in a JSON list of keys that look like locks',
+      choices: ['skip', 'write'],
+    },
+    {
+      syntax: '--schema <file>',
+      help: 'check the resulting folder against this JSON Schema',
+      kind: 'file',
+    },
+    ...DIFF_FLAGS,
+  ],
+} as const
+
+const EXPORT_FLAGS: readonly FlagSpec[] = [
+  {
+    syntax: '-o, --output <path>',
+    help: 'write this file, or a directory if it ends in /',
+    kind: 'file',
+  },
+  { ...FORMAT, choices: [...FORMATS, 'spring', 'shell'] },
+  {
+    syntax: '--template <file>',
+    help: 'render this Liquid template, which gets "settings" and "services"',
+    kind: 'file',
+    conflicts: ['format'],
+  },
+  {
+    syntax: '--service <name>',
+    help: "give the template this service's healthy instances; may be repeated",
+    parse: (text, earlier) => append(parseNonEmpty(text), earlier),
+  },
+  { syntax: '--zone <name>', help: 'DNS zone of the services', default: DEFAULT_ZONE },
+  { syntax: '--watch', help: 'keep running, and update the file after each change' },
+  {
+    syntax: '--check <line>',
+    help: 'shell command that must accept the new file; if it names $QUORATE_CANDIDATE, it runs before the file is replaced',
+    parse: parseNonEmpty,
+  },
+  {
+    syntax: '--on-change <line>',
+    help: 'shell command that makes the program reload the changed file',
+    parse: parseNonEmpty,
+  },
+  {
+    syntax: '--exec-timeout <duration>',
+    help: 'time limit for each of those two commands',
+    parse: parseTimeout,
+    default: 30_000,
+    shownDefault: '30s',
+  },
+  {
+    syntax: '--mode <octal>',
+    help: "the file's mode (default: as it is, or 600 for a new file)",
+    parse: parseMode,
+  },
+  ...FOLLOWER_FLAGS,
+]
+
+function parseMode(text: string): number {
+  if (/^0?[0-7]{3}$/.test(text)) return parseInt(text, 8)
+  throw new InvalidArgumentError('It is not a mode, such as 644.')
+}
+
+function appendNames(text: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, ...text.split(',').map((name) => name.trim())]
+}
+
+export const SETTINGS_COMMANDS = {
+  export: {
+    summary: 'Write a folder of keys as a file',
+    details:
+      'Prints YAML by default. It skips keys with a lease. ' +
+      "Several folders are merged: a later folder's key replaces the same key of an earlier one. " +
+      'With --watch, it keeps a file current, and keeps the last good one through an outage or a bad value.',
+    args: [{ ...FOLDER, syntax: '[folder...]' }],
+    flags: EXPORT_FLAGS,
+    ...OWN,
+    load: async () => (await import('./export/export-command.ts')).exportFolders,
+  },
+  run: RUN,
+  diff: {
+    summary: 'Compare a folder of keys with a file',
+    details:
+      'Shows what "apply --prune" would do, and the revision that it compared. Exits with 0 if they are equal, 1 if not, and 2 on an error.',
+    ...SOURCE,
+    ...OWN,
+    failureCode: 2,
+    load: async () => (await files()).diffFolder,
+  },
+  apply: {
+    summary: 'Make a folder of keys equal to a file',
+    details:
+      'Shows the difference, asks, writes it, and prints the command that undoes it. ' +
+      'It leaves keys that have a lease or that somebody changes in the meantime, and then exits with 3.',
+    args: SOURCE.args,
+    flags: [
+      ...SOURCE.flags,
+      { syntax: '--prune', help: 'also delete the keys that the file lacks' },
+      {
+        syntax: '--force',
+        help: 'accept a source without keys, and let --prune shrink the folder by more than half',
+      },
+      {
+        syntax: '--if-unchanged-since <revision>',
+        help: 'exit with 4 if the folder has changed after this revision, which "diff" prints',
+        parse: parseRevision,
+      },
+      {
+        syntax: '--wait <duration>',
+        help: 'exit with 5 unless all followers of the folder apply it within this time',
+        parse: parseTimeout,
+      },
+      MESSAGE,
+      { syntax: '--dry-run', help: 'only show the difference' },
+      { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
+    ],
+    ...OWN,
+    load: async () => (await files()).applyToFolder,
+  },
+  schema: {
+    summary: 'Make the server refuse values that break a JSON Schema',
+    isExtension: true,
+    subcommands: {
+      set: {
+        summary: 'Put a schema on the keys that match a pattern',
+        details:
+          'Lists the stored values that break it, and the members that do not check it. If there are any, it exits with 3.',
+        args: [
+          PATTERN,
+          { syntax: '<file>', help: 'the schema, or - for standard input', kind: 'file' },
+        ],
+        flags: [
+          {
+            syntax: '--force',
+            help: 'accept a schema without a type, or with a rule that is not checked',
+          },
+        ],
+        ...OWN,
+        load: async () => (await schemas()).setSchema,
+      },
+      get: {
+        summary: 'Print a schema',
+        args: [PATTERN],
+        ...OWN,
+        load: async () => (await schemas()).getSchema,
+      },
+      list: {
+        summary: 'List the patterns that have a schema',
+        flags: [
+          { syntax: '--pretty', help: 'quote patterns with control characters, as on a terminal' },
+        ],
+        ...OWN,
+        load: async () => (await schemas()).listSchemas,
+      },
+      delete: {
+        summary: 'Delete a schema',
+        args: [PATTERN],
+        ...OWN,
+        load: async () => (await schemas()).deleteSchema,
+      },
+      check: {
+        summary: 'List the stored values that break a schema',
+        details: 'Exits with 3 if there are any.',
+        args: [{ ...PATTERN, syntax: '[pattern]' }],
+        ...OWN,
+        load: async () => (await schemas()).checkSchemas,
+      },
+    },
+  },
+  watchers: {
+    summary: 'List the clients that watch a key or a folder, and what they have applied',
+    args: [{ syntax: '<key>', help: 'a key, or a folder', kind: 'key' }],
+    ...OWN,
+    formats: ['simple', 'json'],
+    load: async () => (await import('./watchers.ts')).listWatchers,
+  },
+} satisfies Record<string, CommandEntry>
