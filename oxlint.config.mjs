@@ -35,6 +35,21 @@ export const SERVER_LAYERS = [
   ['services', 'bootstrap'],
 ]
 
+/** The same for every folder of src/cli. */
+export const CLI_LAYERS = [
+  ['process'],
+  ['syntax'],
+  ['formats', 'connection'],
+  ['requests'],
+  ['review'],
+  ['run', 'restore', 'backup', 'standby', 'cluster', 'access', 'contexts', 'tools'],
+  ['keys', 'service', 'settings', 'data'],
+  ['usage', 'coordination'],
+  ['completion'],
+]
+
+/** The files of src/cli, which stand above its folders. Only `completion` reads the whole table. */
+const CLI_TOP = ['commands', 'dispatch', 'command-hints', 'manual']
 /** The files of src/server that assemble its folders, and so stand above them. */
 const SERVER_TOP = [
   'server',
@@ -51,6 +66,7 @@ const ENTRY_POINTS = ['**/embed.ts', '**/client.ts', '**/vitest.ts']
 const draw = (layers) => layers.map((layer) => layer.join(' | ')).join(' <- ')
 const ORDER = `Imports run one way: ${draw(LAYERS)}.`
 const SERVER_ORDER = `${ORDER} Inside src/server: ${draw(SERVER_LAYERS)}.`
+const CLI_ORDER = `${ORDER} Inside src/cli: ${draw(CLI_LAYERS)}.`
 const BROWSER =
   'src/console/page runs in a browser: it calls the server and imports only src/transfer, amounts.ts, mark-keys.ts, write-message.ts, peer-metrics.ts and thresholds.ts.'
 
@@ -140,6 +156,23 @@ function serverLayerRule(folder) {
   return { files: [`src/server/${folder}/**/*.ts`], rules: restrictImports(group, SERVER_ORDER) }
 }
 
+/** The patterns are relative, because src has folders of the same names, such as `backup`. */
+function cliLayerRules(folder) {
+  const above = [
+    ...notBelow(folder, CLI_LAYERS).map((name) => `${name}/**`),
+    ...[...CLI_TOP, ...(folder === 'completion' ? [] : ['command-table'])].map(
+      (name) => `${name}.ts`,
+    ),
+  ]
+  return Object.entries({ '*.ts': '..', '*/*.ts': '../..' }).map(([files, cli]) => ({
+    files: [`src/cli/${folder}/${files}`],
+    rules: restrictImports(
+      [...forbiddenIn('cli'), ...above.map((path) => `${cli}/${path}`)],
+      CLI_ORDER,
+    ),
+  }))
+}
+
 const UNTYPED_VALUES = {
   'typescript/no-unsafe-argument': 'off',
   'typescript/no-unsafe-assignment': 'off',
@@ -194,6 +227,7 @@ export default {
   overrides: [
     ...LAYERS.flat().map(layerRule),
     ...SERVER_LAYERS.flat().map(serverLayerRule),
+    ...CLI_LAYERS.flat().flatMap(cliLayerRules),
     {
       files: ['base', 'raft', 'lease', 'auth', 'bbolt'].map((folder) => `src/${folder}/**/*.ts`),
       rules: { 'oxc/no-async-await': 'error' },

@@ -1,5 +1,5 @@
 /**
- * Writes docs/command-reference.md from the tables in src/cli/tables, as part of
+ * Writes docs/command-reference.md from the tables in src/cli, as part of
  * `npm run generate`. The page is checked in, and a test fails when it is stale.
  */
 
@@ -13,7 +13,7 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url))
 
 const INTRODUCTION = `# Command reference
 
-<!-- \`npm run generate\` writes this page from src/cli/tables and scripts/command-examples.mjs. -->
+<!-- \`npm run generate\` writes this page from the tables in src/cli and scripts/command-examples.mjs. -->
 
 This page lists every command, with an example and the same text as its \`--help\`. An argument in
 \`<angle brackets>\` is required, and one in \`[square brackets]\` is optional. Commands talk to

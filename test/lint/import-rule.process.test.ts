@@ -18,8 +18,9 @@ const config = (await import(join(ROOT, 'oxlint.config.mjs'))) as {
   PURE: string[]
   LAYERS: string[][]
   SERVER_LAYERS: string[][]
+  CLI_LAYERS: string[][]
 }
-const { PURE, LAYERS, SERVER_LAYERS } = config
+const { PURE, LAYERS, SERVER_LAYERS, CLI_LAYERS } = config
 const PURE_FOLDERS = [...PURE, 'server/apply']
 
 const EFFECTS = [
@@ -76,6 +77,7 @@ function pairsOf(layers: string[][], parent = ''): Record<'down' | 'up', Sample[
 
 const folders = pairsOf(LAYERS)
 const serverFolders = pairsOf(SERVER_LAYERS, 'server/')
+const cliFolders = pairsOf(CLI_LAYERS, 'cli/')
 const aboveServer = LAYERS.flat().slice(LAYERS.flat().indexOf('server') + 1)
 const forbiddenDownward = [
   importOf('client', 'storage'),
@@ -84,7 +86,7 @@ const forbiddenDownward = [
 ]
 
 const FORBIDDEN: Record<string, Sample[]> = {
-  'imports from the same or a higher layer': [...folders.up, ...serverFolders.up],
+  'imports from the same or a higher layer': [...folders.up, ...serverFolders.up, ...cliFolders.up],
   'imports of other products by the member': SERVER_LAYERS.flat().flatMap((from) =>
     aboveServer.map((to) => importOf(`server/${from}`, to)),
   ),
@@ -94,6 +96,8 @@ const FORBIDDEN: Record<string, Sample[]> = {
     importOf('server/consensus', 'console'),
     importOf('server/consensus/nested', 'server/services/kv'),
     importOf('cli', 'embed'),
+    importOf('cli/keys/history', 'cli/usage'),
+    { folder: 'cli/keys', code: "import '../command-table.ts'" },
     importOf('raft', 'storage'),
     ...forbiddenDownward,
     { folder: 'cli', code: "import '../embed.ts'" },
@@ -129,7 +133,7 @@ const FORBIDDEN: Record<string, Sample[]> = {
 }
 
 const ALLOWED: Record<string, Sample[]> = {
-  'imports from a lower layer': [...folders.down, ...serverFolders.down].filter(
+  'imports from a lower layer': [...folders.down, ...serverFolders.down, ...cliFolders.down].filter(
     (sample) => !forbiddenDownward.some((other) => isDeepStrictEqual(other, sample)),
   ),
   'imports within a folder': [...LAYERS.flat(), 'console/page'].map((folder) => ({
@@ -139,6 +143,7 @@ const ALLOWED: Record<string, Sample[]> = {
   'side effects outside pure folders': [...LAYERS.flat(), '../test', '../bench']
     .filter((folder) => !PURE.includes(folder))
     .map((folder) => ({ folder, code: "import { open } from 'node:fs'\nopen(Date.now())" })),
+  'imports of a namesake below src/cli': [importOf('cli/restore', 'backup')],
   'any import in tests': [importOf('../test/raft', 'server')],
 }
 
@@ -186,6 +191,7 @@ function filesWithErrors(): ReadonlySet<string> {
 test.each([
   { parent: 'src', layers: LAYERS },
   { parent: 'src/server', layers: SERVER_LAYERS },
+  { parent: 'src/cli', layers: CLI_LAYERS },
 ])('every folder of $parent has a layer', ({ parent, layers }) => {
   const found = readdirSync(join(ROOT, parent), { withFileTypes: true })
   const names = found.filter((entry) => entry.isDirectory()).map(({ name }) => name)
