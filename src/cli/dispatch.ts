@@ -1,7 +1,7 @@
 /** Finds a command in the tables and runs it. */
 
+import { visible } from '../base/visible-text.ts'
 import { EtcdClient } from '../client/etcd-client.ts'
-import { visible } from '../config/texts.ts'
 import { exitCodeOf } from './connection/client-command.ts'
 import { clientOptions, OFFLINE } from './connection/client-options.ts'
 import { commandOf, groupHelp } from './syntax/command-builder.ts'

@@ -10,7 +10,7 @@ import { environmentNameOf, FLAG_GROUPS } from './flags.ts'
 import type { Flag } from './flags/flag.ts'
 import { HELP_LAYOUT } from './help-layout.ts'
 import { currentName, kindOf, SHORTHAND_FLAGS } from './known-flags.ts'
-import { splitListProblem } from './texts.ts'
+import { splitListProblem } from './setting-values.ts'
 import { UNSUPPORTED_FLAGS } from './unsupported-flags.ts'
 
 export type CommandLine =

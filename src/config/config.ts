@@ -10,6 +10,7 @@
  * where it has one.
  */
 
+import { quoted, visible } from '../base/visible-text.ts'
 import type { SelfSigned } from '../tls/self-signed.ts'
 import type { DialingTls } from '../tls/tls-dialer.ts'
 import type { ReadFile } from '../tls/tls-files.ts'
@@ -44,7 +45,6 @@ import { peerTlsOf } from './peer-tls.ts'
 import { parseRetention } from './retention.ts'
 import { withShortAddress } from './short-address.ts'
 import { standbySettingsOf, type StandbySettings } from './standby-settings.ts'
-import { quoted, visible } from './texts.ts'
 import type { ServerUrl } from './server-url.ts'
 import {
   checkClientUrls,

@@ -2,7 +2,7 @@
 
 import { BlockList, isIP } from 'node:net'
 import type { Settings } from './flags.ts'
-import { parseBoolean } from './texts.ts'
+import { parseBoolean } from './setting-values.ts'
 
 const LOCAL_ADDRESS_GATE = 'SetMemberLocalAddr'
 

@@ -6,7 +6,7 @@ import { opensslCipher, type TlsVersion } from '../tls/tls-settings.ts'
 import { parseDurationMs } from './durations.ts'
 import { parseResolver } from './resolver.ts'
 import { parseUrls, type Scheme, type ServerUrl } from './server-url.ts'
-import { listItems, parseBoolean, parseInteger, parseSize } from './texts.ts'
+import { listItems, parseBoolean, parseInteger, parseSize } from './setting-values.ts'
 
 export type Parsed<T> =
   | { readonly ok: true; readonly value: T }

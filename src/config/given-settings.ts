@@ -4,11 +4,11 @@
  */
 
 import { reasonOf } from '../base/reason.ts'
+import { invisibleIn } from '../base/visible-text.ts'
 import type { ReadFile } from '../tls/tls-files.ts'
 import { readConfigFile } from './config-file.ts'
 import { environmentNameOf } from './flags.ts'
 import { flagOfVariable } from './known-flags.ts'
-import { invisibleIn } from './texts.ts'
 import { isDefault, UNSUPPORTED_FLAGS } from './unsupported-flags.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>

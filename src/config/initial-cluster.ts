@@ -4,9 +4,10 @@
  */
 
 import { comparableUrl } from '../base/address.ts'
+import { quoted, visible } from '../base/visible-text.ts'
 import type { Settings } from './flags.ts'
-import { listItems, quoted, visible } from './texts.ts'
 import { hasName, parseUrls, PEER_SCHEMES, type ServerUrl } from './server-url.ts'
+import { listItems } from './setting-values.ts'
 
 export interface InitialMember {
   readonly name: string

@@ -4,11 +4,12 @@
  */
 
 import { reasonOf } from '../base/reason.ts'
+import { quoted } from '../base/visible-text.ts'
 import { formOf } from '../tls/key-file.ts'
 import { pemBlocks } from '../tls/pem.ts'
 import type { ReadFile } from '../tls/tls-files.ts'
 import { InvalidSetting } from './given-settings.ts'
-import { listItems, quoted } from './texts.ts'
+import { listItems } from './setting-values.ts'
 
 export interface IssuerSettings {
   /** A token's `iss` must be exactly this text. */

@@ -2,7 +2,8 @@
 
 import { isIP } from 'node:net'
 import { hostOf, parseUrl, type Scheme, type ServerUrl } from '../base/address.ts'
-import { listItems, visible } from './texts.ts'
+import { visible } from '../base/visible-text.ts'
+import { listItems } from './setting-values.ts'
 
 export { PEER_SCHEMES, type Scheme, type ServerUrl } from '../base/address.ts'
 

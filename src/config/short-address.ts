@@ -4,9 +4,10 @@
  * etcd.
  */
 
+import { quoted } from '../base/visible-text.ts'
 import { wholeNumber } from './flag-values.ts'
 import { InvalidSetting, type Given, type GivenText } from './given-settings.ts'
-import { parseBoolean, quoted } from './texts.ts'
+import { parseBoolean } from './setting-values.ts'
 
 type Texts = ReadonlyMap<string, GivenText>
 

@@ -1,8 +1,8 @@
 /** The settings of --enable-distributed-tracing. */
 
+import { quoted } from '../base/visible-text.ts'
 import { endpoint } from './flag-values.ts'
 import type { Settings } from './flags.ts'
-import { quoted } from './texts.ts'
 
 export interface TracingSettings {
   readonly address: string

@@ -6,7 +6,7 @@
  */
 
 import { parseDurationMs } from './durations.ts'
-import { parseBoolean, parseInteger } from './texts.ts'
+import { parseBoolean, parseInteger } from './setting-values.ts'
 
 export interface UnsupportedFlag {
   readonly kind: 'text' | 'boolean' | 'integer' | 'duration'

@@ -7,7 +7,7 @@ import { S3Client, type S3ServiceException } from '@aws-sdk/client-s3'
 import { loadConfig, type SharedConfigInit } from '@smithy/core/config'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
-import { parseBoolean } from '../../config/texts.ts'
+import { parseBoolean } from '../../config/setting-values.ts'
 import { decodeFile } from '../../transfer/file-text.ts'
 import { refusesKeys } from './s3-errors.ts'
 

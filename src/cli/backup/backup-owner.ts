@@ -8,8 +8,8 @@ import { guardedStore } from '../../backup/stores/guarded-store.ts'
 import { claimRepository, readOwnership } from '../../backup/ownership/ownership.ts'
 import { readRepositoryRecord } from '../../backup/ownership/repository-record.ts'
 import type { BackupSource } from '../../backup/ports.ts'
+import { visible } from '../../base/visible-text.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import { visible } from '../../config/texts.ts'
 import { print } from '../process/output.ts'
 
 export async function claim(store: BackupStore, client: EtcdClient): Promise<void> {

@@ -1,8 +1,8 @@
 /** `clients`: lists the clients of all members, what each one holds, and the total of each name. */
 
 import { counted, grouped, sizeText } from '../../base/amounts.ts'
+import { visibleName } from '../../base/visible-text.ts'
 import { ClientsService, type ClientUse } from '../../codec/generated/clientspb.ts'
-import { visibleName } from '../../config/texts.ts'
 import type { Invocation } from '../syntax/command-spec.ts'
 import { tableLines } from '../formats/table.ts'
 import { isPretty, jsonLine, print, warn } from '../process/output.ts'

@@ -3,6 +3,7 @@
  * also works with the addresses of `--listen-metrics-urls`.
  */
 
+import { visible } from '../../base/visible-text.ts'
 import { hasCode } from '../../client/transport/client-call.ts'
 import { memberIdIn, peerFacts } from '../../diagnosis/peer-metrics.ts'
 import { DialError } from '../../client/transport/dial-errors.ts'
@@ -10,7 +11,6 @@ import { askEach, type Asked } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
 import { redialUntil } from '../../client/retries/redial.ts'
-import { visible } from '../../config/texts.ts'
 import { STATUS } from '../../rpc/status.ts'
 import type { Invocation } from '../syntax/command-spec.ts'
 import { jsonLine, printText, warn } from '../process/output.ts'

@@ -3,9 +3,9 @@
 import { CommanderError, type Command } from 'commander'
 import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
+import { visible } from '../../base/visible-text.ts'
 import { SPACE_ADVICE, STANDBY_SPACE_ADVICE } from '../../client/errors/no-room.ts'
 import { REFUSAL_TEXTS } from '../../client/errors/refusals.ts'
-import { visible } from '../../config/texts.ts'
 import { warn } from '../process/output.ts'
 
 /** Returns the result of `run`. If it throws, returns 2 for wrong usage and else `failureCode`. */

@@ -2,9 +2,9 @@
 
 import type { Key } from '../../base/key.ts'
 import { UsageError } from '../../base/usage-error.ts'
+import { visible } from '../../base/visible-text.ts'
 import { ConfigFollower } from '../../client/settings/config-follower.ts'
 import type { SettingsConsumer } from '../../client/settings/follower-types.ts'
-import { visible } from '../../config/texts.ts'
 import type { Invocation } from '../syntax/command-spec.ts'
 import { warn } from '../process/output.ts'
 import { keyOfText } from '../process/raw-text.ts'

@@ -1,7 +1,7 @@
 /** Go's notations for strings and durations, which etcdctl prints and reads. */
 
 import { UsageError } from '../../base/usage-error.ts'
-import { hasControls } from '../../config/texts.ts'
+import { hasControls } from '../../base/visible-text.ts'
 import { textOfByte } from '../process/raw-text.ts'
 
 const CONTROLS = '\x07\b\f\n\r\t\v\\"'

@@ -1,6 +1,6 @@
 /** Writes a command's output. */
 
-import { harmless, harmlessJson } from '../../config/texts.ts'
+import { harmless, harmlessJson } from '../../base/visible-text.ts'
 import { bytesOfText } from './raw-text.ts'
 
 export type Line = string | Uint8Array

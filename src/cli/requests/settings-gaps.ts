@@ -1,11 +1,11 @@
 /** Explains why a server, or some of its members, did not answer one of Quorate's own calls. */
 
+import { visible } from '../../base/visible-text.ts'
 import { hasCode } from '../../client/transport/client-call.ts'
 import {
   MissingMember_Reason as Reason,
   type MissingMember,
 } from '../../codec/generated/settingspb.ts'
-import { visible } from '../../config/texts.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { warn } from '../process/output.ts'
 

@@ -8,6 +8,7 @@ import { openBackupStore } from '../../backup/stores/store-opening.ts'
 import { counted } from '../../base/amounts.ts'
 import type { Logger } from '../../base/ports.ts'
 import { readingProgress } from '../../base/progress.ts'
+import { visible } from '../../base/visible-text.ts'
 import { instantText } from '../../client/time/local-time.ts'
 import { parseChainName } from '../../backup/chain/chain-names.ts'
 import { parsePlainName } from '../../backup/chain/timeline-names.ts'
@@ -21,7 +22,6 @@ import {
   type Restored,
   type RestoredIdentity,
 } from '../../server/etcd-files/etcd-restore.ts'
-import { visible } from '../../config/texts.ts'
 import { kindOfBackup, MISSING, withSnapshotAt } from '../../backup/stores/backup-location.ts'
 import type { StoreOptions } from '../../backup/stores/backup-store.ts'
 import type { Action, Invocation } from '../syntax/command-spec.ts'

@@ -1,8 +1,8 @@
 /** Asks before a command changes something. */
 
 import { UsageError } from '../../base/usage-error.ts'
+import { visibleName } from '../../base/visible-text.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
-import { visibleName } from '../../config/texts.ts'
 import type { Invocation } from '../syntax/command-spec.ts'
 
 /** Throws unless the user agrees. `target` says where the change is made, above the question. */

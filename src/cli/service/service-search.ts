@@ -1,10 +1,10 @@
 /** `quorate service list` and `watch`: print the instances of services and their changes. */
 
+import { visible, visibleName } from '../../base/visible-text.ts'
 import { reportBreak } from '../process/watch-break.ts'
 import { localTime } from '../../client/time/local-time.ts'
 import type { CacheChange } from '../../client/watches/range-cache.ts'
 import { Retries } from '../../client/retries/retries.ts'
-import { visible, visibleName } from '../../config/texts.ts'
 import { isBehind } from '../../discovery/datacenters.ts'
 import type { DisabledMark } from '../../discovery/disabled-marks.ts'
 import { joinNames } from '../../discovery/dns-name.ts'

@@ -2,6 +2,7 @@
 
 import { endOfPrefix } from '../../base/key-range.ts'
 import { ZERO_KEY, type Key } from '../../base/key.ts'
+import { visibleName } from '../../base/visible-text.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { wirePrefix, type WireRange } from '../../client/reads/key-pages.ts'
 import { isRefusal } from '../../client/errors/refusals.ts'
@@ -12,7 +13,6 @@ import {
   type KeyWatch,
   type WatchersResponse,
 } from '../../codec/generated/settingspb.ts'
-import { visibleName } from '../../config/texts.ts'
 import type { Invocation } from '../syntax/command-spec.ts'
 import { reasonText } from './files/rollout-text.ts'
 import { tableLines } from '../formats/table.ts'

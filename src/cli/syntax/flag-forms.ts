@@ -8,7 +8,8 @@
  */
 
 import { Option, type Command } from 'commander'
-import { parseBoolean, splitListProblem, visible } from '../../config/texts.ts'
+import { visible } from '../../base/visible-text.ts'
+import { parseBoolean, splitListProblem } from '../../config/setting-values.ts'
 import { CONTEXT_VARIABLE } from './global-flags.ts'
 
 export class CommandFlag extends Option {

@@ -3,12 +3,12 @@
  * its bar, so all of them share one round of reports.
  */
 
+import { visibleName } from '../../base/visible-text.ts'
 import { diagnose } from '../../diagnosis/diagnose.ts'
 import type { ClientFacts, ClusterFacts, ServerFacts } from '../../diagnosis/facts.ts'
 import { shortageFacts } from '../../diagnosis/shortages.ts'
 import { isKeyMemoryLow } from '../../diagnosis/storage-rules.ts'
 import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
-import { visibleName } from '../../config/texts.ts'
 import { problemWithAdministrator } from '../../server/apply/permission-check.ts'
 import type { Caller } from '../../server/caller.ts'
 import type { MemberView } from '../../server/member-view.ts'

@@ -14,6 +14,7 @@ import { endOfPrefix } from '../../base/key-range.ts'
 import { keyFromText, type Key } from '../../base/key.ts'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
+import { quoted } from '../../base/visible-text.ts'
 import { hasCode } from '../../client/transport/client-call.ts'
 import { DialError } from '../../client/transport/dial-errors.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
@@ -23,7 +24,6 @@ import { decodeKeyValue, type KeyValue } from '../../codec/generated/mvccpb.ts'
 import type { MemberId } from '../../raft/types.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { parseMembers, type InitialMember } from '../../config/initial-cluster.ts'
-import { quoted } from '../../config/texts.ts'
 
 export interface RegistryPorts {
   /** Connects to the discovery cluster, starting with a different endpoint on each try. */

@@ -7,10 +7,10 @@
 import { CountedWarnings } from '../../base/counted-warnings.ts'
 import type { Key } from '../../base/key.ts'
 import type { Clock, LogFields, Logger } from '../../base/ports.ts'
+import { visibleName } from '../../base/visible-text.ts'
 import type { Entry } from '../../raft/types.ts'
 import type { RangeRequest, TxnRequest } from '../../codec/generated/etcdserverpb.ts'
 import { decodeInternalRequest } from '../../codec/generated/quoratepb.ts'
-import { visibleName } from '../../config/texts.ts'
 import type { Caller } from '../caller.ts'
 import type { Stages, TimedOutWrite } from '../stages.ts'
 

@@ -1,13 +1,13 @@
 /** `quorate doctor`: examines a running cluster, and prints what is wrong and what to do. */
 
 import { counted, roughDurationText } from '../../../base/amounts.ts'
+import { visible } from '../../../base/visible-text.ts'
 import { backupSummaryText } from '../../../diagnosis/backup-summary.ts'
 import { diagnose, type Diagnosis } from '../../../diagnosis/diagnose.ts'
 import type { ClusterFacts } from '../../../diagnosis/facts.ts'
 import { keysInUse } from '../../../diagnosis/key-rules.ts'
 import { productionSteps, type ProductionStep } from '../../../diagnosis/production-steps.ts'
 import { listed } from '../../../diagnosis/verdict.ts'
-import { visible } from '../../../config/texts.ts'
 import { withContext } from '../../connection/client-command.ts'
 import type { Invocation } from '../../syntax/command-spec.ts'
 import { jsonLine, print, warn } from '../../process/output.ts'

@@ -1,6 +1,7 @@
 /** Gathers the facts about a running cluster. It only reads, and a failure becomes a fact too. */
 
 import { keyFromText } from '../../../base/key.ts'
+import { visibleName } from '../../../base/visible-text.ts'
 import { hasCode } from '../../../client/transport/client-call.ts'
 import {
   TIMED_OUT,
@@ -26,7 +27,6 @@ import { standbyPhaseOf } from '../../../client/errors/standby-phase.ts'
 import { ClientsService } from '../../../codec/generated/clientspb.ts'
 import type * as pb from '../../../codec/generated/etcdserverpb.ts'
 import { UsageService } from '../../../codec/generated/usagepb.ts'
-import { visibleName } from '../../../config/texts.ts'
 import { STATUS } from '../../../rpc/status.ts'
 import { activeAlarms, alarmName } from '../maintenance.ts'
 import { textOfKey } from '../../process/raw-text.ts'

@@ -4,6 +4,7 @@
  */
 
 import { once } from 'node:events'
+import { harmlessJson } from '../../../base/visible-text.ts'
 import {
   followHistory,
   HistoryGap,
@@ -12,7 +13,6 @@ import {
 } from '../../../client/watches/history-feed.ts'
 import type { WireRange } from '../../../client/reads/key-pages.ts'
 import { isTemporary } from '../../../client/retries/retry-policy.ts'
-import { harmlessJson } from '../../../config/texts.ts'
 import { withInterruption } from '../../process/interruption.ts'
 import type { Invocation } from '../../syntax/command-spec.ts'
 import { print, warn } from '../../process/output.ts'

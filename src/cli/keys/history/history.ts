@@ -2,11 +2,11 @@
 
 import { once } from 'node:events'
 import { UsageError } from '../../../base/usage-error.ts'
+import { harmlessJson } from '../../../base/visible-text.ts'
 import { changePages, problemWith, revisionsAround } from '../../../client/reads/history.ts'
 import type { WireRange } from '../../../client/reads/key-pages.ts'
 import { instantText, localTime } from '../../../client/time/local-time.ts'
 import * as pb from '../../../codec/generated/historypb.ts'
-import { harmlessJson } from '../../../config/texts.ts'
 import type { Invocation } from '../../syntax/command-spec.ts'
 import { hidesChange, jsonOf, pageLines, showsDiffs } from './change-text.ts'
 import type { FollowFlags } from './follow.ts'

@@ -1,10 +1,10 @@
 /** `export --watch`: keeps a file current with some folders and services. */
 
 import { reasonOf } from '../../../base/reason.ts'
+import { visible } from '../../../base/visible-text.ts'
 import type { FolderState } from '../../../client/settings/config-layers.ts'
 import type { ApplyContext, SettingsConsumer } from '../../../client/settings/follower-types.ts'
 import { sleep, unlessAborted } from '../../../client/time/signals.ts'
-import { visible } from '../../../config/texts.ts'
 import { withInterruption } from '../../process/interruption.ts'
 import { warn } from '../../process/output.ts'
 import { followerOf } from '../../connection/settings-follower.ts'

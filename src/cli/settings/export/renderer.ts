@@ -1,8 +1,8 @@
 /** Chooses how `export` turns keys into a file: with a format, or with a template. */
 
 import { basename } from 'node:path'
+import { visible } from '../../../base/visible-text.ts'
 import { mergeLayers } from '../../../client/settings/config-layers.ts'
-import { visible } from '../../../config/texts.ts'
 import { writeShell } from '../../../transfer/env-format.ts'
 import { FileError, nameOf } from '../../../transfer/file-keys.ts'
 import { formatOfName, writeKeys, type FileFormat } from '../../../transfer/formats.ts'

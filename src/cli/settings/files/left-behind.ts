@@ -3,10 +3,10 @@
 import { keyRange, prefixRange, rangesOverlap } from '../../../base/key-range.ts'
 import { keyFromBytes, type Key } from '../../../base/key.ts'
 import { isFolderPattern, keyPattern, matchingFolder } from '../../../base/schema-keys.ts'
+import { visibleName } from '../../../base/visible-text.ts'
 import type { EtcdClient } from '../../../client/etcd-client.ts'
 import { isRefusal } from '../../../client/errors/refusals.ts'
 import { folderSchemas } from '../../../revert/schema-check.ts'
-import { visibleName } from '../../../config/texts.ts'
 import { warn } from '../../process/output.ts'
 import { keyText } from '../../formats/revert-text.ts'
 

@@ -1,9 +1,9 @@
 /** Describes what the followers of a folder have made of a change. */
 
 import { counted, grouped } from '../../../base/amounts.ts'
+import { visibleName } from '../../../base/visible-text.ts'
 import type { Participant } from '../../../client/settings/follower-census.ts'
 import type { FollowerReport } from '../../../codec/generated/settingspb.ts'
-import { visibleName } from '../../../config/texts.ts'
 import { SHOWN } from '../../review/tally.ts'
 
 const FAILURES = ['rejected', 'late', 'vanished'] as const
