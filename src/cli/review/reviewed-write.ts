@@ -144,7 +144,7 @@ export async function review(
   return { ...preview, base, keyCount, total, refused, problems, needs, differing }
 }
 
-/** Returns a function that reads a state of the range. With `selected`, it reads only those keys. */
+/** Returns a function that reads a state of the range, or only of its `selected` keys. */
 export function stateReader(
   keys: RemoteKeys,
   range: WireRange,
