@@ -162,7 +162,7 @@ function findMismatch(self: InitialMember, advertised: readonly ServerUrl[]): st
   return undefined
 }
 
-function showMembers(members: readonly InitialMember[]): string {
+export function showMembers(members: readonly InitialMember[]): string {
   return members
     .flatMap((member) => member.peerUrls.map((url) => `${member.name}=${url}`))
     .toSorted()

@@ -1,6 +1,11 @@
 /** A running member, as its backup sees it. In a server, the calls cross from another thread. */
 
-import type { ClusterRole, MemberNote, Signature } from '../backup/ownership/member-notes.ts'
+import type {
+  ClusterRole,
+  MemberNote,
+  NotedMembers,
+  Signature,
+} from '../backup/ownership/member-notes.ts'
 import type { MemberPolls } from '../backup/sources/member-polls.ts'
 import type { Remote } from '../backup/sources/port-calls.ts'
 import type { TailCalls } from '../backup/sources/revision-tail.ts'
@@ -59,13 +64,15 @@ export interface OwnFacts {
 }
 
 /** Changes whenever the member's note, or its part in the backup, changes. */
-export function versionOf({ members, role, isWriter }: OwnFacts): string {
-  return JSON.stringify([members, role, isWriter])
+export function versionOf({ members, role, isWriter, restart }: OwnFacts): string {
+  return JSON.stringify([members, role, isWriter, restart?.foundingId])
 }
 
 /** The settings with which a member looks for the others after a total loss. */
 export interface RestartSettings {
-  /** The sorted names in --initial-cluster. */
+  /** Undefined if it goes by --initial-cluster. */
+  readonly noted: NotedMembers | undefined
+  /** The sorted names in `noted`, or else in --initial-cluster. */
   readonly listed: readonly string[]
   /** Empty members talk to each other only if their settings give the same id. */
   readonly foundingId: string

@@ -8,6 +8,7 @@
  *                                              the highest edition counts
  */
 
+import type { InitialMember } from '../../config/initial-cluster.ts'
 import { isNotFound } from '../../storage/failure.ts'
 import { removeAll, type SmallFiles, type StoredFile } from '../stores/backup-store.ts'
 
@@ -17,6 +18,13 @@ export interface Signature {
   readonly token: string
   /** --initial-advertise-peer-urls, as given. */
   readonly peerUrls: readonly string[]
+}
+
+/** The members that a member without data looks for, in place of those in its --initial-cluster. */
+export interface NotedMembers {
+  /** The cluster id that the member's flags gave when it wrote the note. */
+  readonly flagsId: string
+  readonly members: readonly InitialMember[]
 }
 
 /** A `standby` follows its source, and a `fenced` cluster has been replaced by its standby. */
@@ -38,6 +46,8 @@ export interface MemberNote {
    * it.
    */
   readonly fullSignature?: Signature
+  /** Only with --restore-if-empty. */
+  readonly memberList?: NotedMembers | undefined
 }
 
 /** A note's JSON, in which the repository has its earlier name. */

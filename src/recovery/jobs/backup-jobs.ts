@@ -334,7 +334,8 @@ class BackupJobs {
   }
 
   #report(): BackupReport {
-    const { settings, restart } = this.#parts
+    const { settings, server, settingsAmong } = this.#parts
+    const { restart } = settingsAmong(server.view.applier.membership.members)
     const state = this.#state
     const { repositoryId = '', sharers = [], offer = '' } = state?.kind === 'ready' ? state : {}
     return {
@@ -382,13 +383,14 @@ class BackupJobs {
       locked: () => (this.#isWriter() ? (this.#leader?.locked ?? []) : []),
       plainUntilMs: () => this.#plainUntilMs(),
     })
-    const { restart, signature } = this.#parts
+    const { signature } = this.#parts
     registerBackupRisks(metrics.registry, () => ({
       hasOwnRepository: this.#hasOwnRepository(),
       isContested: this.#report().isContested,
       hasKey: this.#publicKeys.length > 0,
       isEncrypted: this.#isWriter() && this.#leader?.isEncrypted === true,
-      needsSameUrls: restart !== undefined && signature.token === DEFAULT_TOKEN,
+      needsSameUrls:
+        this.#member.facts().restart !== undefined && signature.token === DEFAULT_TOKEN,
     }))
   }
 

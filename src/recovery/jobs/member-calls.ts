@@ -18,15 +18,17 @@ import type { AppliedState } from '../../server/member-view.ts'
 import type { MemberServer } from '../../server/server.ts'
 import { isAnyRunning } from '../repository/rival-probe.ts'
 import { signatureOf } from '../repository/signature.ts'
-import type { MemberCalls, OwnFacts, OtherMember, RestartSettings } from '../ports.ts'
+import type { MemberCalls, OwnFacts, OtherMember } from '../ports.ts'
+import { membersToNote } from '../restore/noted-members.ts'
 import { restoreFlagsOf } from '../restore/restore-flags.ts'
+
+type StartFacts = Pick<OwnFacts, 'restart' | 'restoreFlags'>
 
 export interface IdentitySettings {
   readonly signature: Signature
   readonly formerToken?: string | undefined
-  readonly restart: RestartSettings | undefined
-  /** The flags with which `quorate restore` creates this member. */
-  readonly restoreFlags: readonly string[]
+  /** Takes the cluster's members. */
+  readonly settingsAmong: (members: readonly ClusterMember[]) => StartFacts
 }
 
 export interface MemberCallParts extends IdentitySettings {
@@ -67,27 +69,37 @@ export function memberCalls(parts: MemberCallParts): MemberCalls {
 
 /** `asked` has the settings before their ports were bound. */
 export function identitySettingsOf(config: Config, asked: Config): IdentitySettings {
-  const restoreFlags = restoreFlagsOf(config)
-  const formerToken = config.backup?.formerToken
+  // Members rarely change, and their array is replaced when they do.
+  const known = new WeakMap<readonly ClusterMember[], StartFacts>()
   return {
     signature: signatureOf(asked),
-    formerToken,
-    restart: restartSettingsOf(config),
-    restoreFlags,
+    formerToken: config.backup?.formerToken,
+    settingsAmong: (members) => {
+      const facts = known.get(members) ?? startFactsOf(config, members.filter(hasStarted))
+      known.set(members, facts)
+      return facts
+    },
   }
 }
 
-function restartSettingsOf(config: Config): RestartSettings | undefined {
+function startFactsOf(config: Config, started: readonly ClusterMember[]): StartFacts {
   const { name, backup, discovery, initialCluster, initialClusterToken } = config
-  if (backup?.restoresIfEmpty !== true || discovery !== undefined) return undefined
+  if (backup?.restoresIfEmpty !== true || discovery !== undefined)
+    return { restart: undefined, restoreFlags: restoreFlagsOf(config) }
+  const noted = membersToNote(config, started)
   // If --initial-cluster lacks this member, it cannot use the list to find the others.
-  const members = initialCluster.ok ? initialCluster.members : [{ name, peerUrls: [] }]
+  const given = initialCluster.ok ? initialCluster.members : [{ name, peerUrls: [] }]
+  const members = noted?.members ?? given
   const listed = members.map((member) => member.name).toSorted()
-  return { listed, foundingId: founding(name, members, initialClusterToken).clusterId }
+  const foundingId = founding(name, members, initialClusterToken).clusterId
+  return {
+    restart: { noted, listed, foundingId },
+    restoreFlags: restoreFlagsOf(config, noted?.members),
+  }
 }
 
 function factsOf(parts: MemberCallParts): OwnFacts {
-  const { server, signature, formerToken, restart, restoreFlags, location, isWriter } = parts
+  const { server, signature, formerToken, settingsAmong, location, isWriter } = parts
   const { applier } = server.view
   const { clusterId, memberId } = server.identity
   const { name = '', clientUrls = [] } = applier.membership.get(memberId) ?? {}
@@ -96,7 +108,7 @@ function factsOf(parts: MemberCallParts): OwnFacts {
     memberId,
     name,
     clientUrl: clientUrls[0] ?? '',
-    restoreFlags,
+    ...settingsAmong(applier.membership.members),
     location,
     repositories: applier.repositories.list,
     signature,
@@ -108,7 +120,6 @@ function factsOf(parts: MemberCallParts): OwnFacts {
     isWriter: isWriter(),
     appliedIndex: applier.appliedIndex,
     revision: applier.store.currentRevision,
-    restart,
   }
 }
 
@@ -161,7 +172,11 @@ function peersOf({ view, identity }: MemberServer): Promise<OtherMember[]> {
 }
 
 function startedMembers({ membership }: AppliedState): ClusterMember[] {
-  return membership.members.filter(({ clientUrls }) => clientUrls.length > 0)
+  return membership.members.filter(hasStarted)
+}
+
+function hasStarted({ clientUrls }: ClusterMember): boolean {
+  return clientUrls.length > 0
 }
 
 function roleOf(state: AppliedState): ClusterRole {

@@ -121,7 +121,7 @@ function offerOfMember(name: string, { facts, survey, reports }: Outlook): Offer
   return report && decodeOffer(report.offer)
 }
 
-/** Empty members find each other by their settings, which a change of members does not update. */
+/** Empty members find each other only if they have one list, from their flags or their notes. */
 function settingsProblem({ facts, reports }: Outlook): RestoreProblem | undefined {
   const { listed = [], foundingId = '' } = facts.restart ?? {}
   const others = facts.members.flatMap((name) => {
@@ -145,7 +145,7 @@ function settingsProblem({ facts, reports }: Outlook): RestoreProblem | undefine
         cause: 'other-list',
         reason: `--initial-cluster of ${name} lists ${member.listed.join(', ')}: restart it with all of ${members}`,
         // After a restore, the others rejoin one at a time.
-        isUncertain: facts.members.every((one) => member.listed.includes(one)),
+        isUncertain: facts.members.length < member.listed.length,
       }
     }
     if (member.foundingId !== restoring.foundingId) {

@@ -23,7 +23,8 @@ export function leaveNote(
   const { clusterId, memberId, name, members, appliedIndex, signature, role } = facts
   const note = { clusterId, memberId, name, members, appliedIndex, signature, role, repositoryId }
   const fullSignature = completedSignature(signature, signatureIn(former))
-  return writeNote(store, { ...note, fullSignature })
+  const memberList = facts.restart?.noted ?? former?.memberList
+  return writeNote(store, { ...note, fullSignature, memberList })
 }
 
 /**

@@ -22,6 +22,7 @@ import { surveyRepository, type SavedState, type Survey } from '../repository/re
 import type { RepositoryName } from '../repository/repository-texts.ts'
 import { isAnyRunning } from '../repository/rival-probe.ts'
 import { LISTING_INTERVAL_MS, WriterWatch } from '../repository/writer-watch.ts'
+import { notedMembers } from './noted-members.ts'
 import { decodeOffer, encodeOffer, offerOf, type Offer } from './offer.ts'
 import { chooseMember, type Offers } from './restore-choice.ts'
 import { restoreFlagsOf, type StartSettings } from './restore-flags.ts'
@@ -55,6 +56,7 @@ export interface StartParts {
 const LOOK_AGAIN_MS = 5000
 
 export class BackupSeed implements Seed {
+  members: Seed['members']
   readonly #parts: StartParts
   #offer: Offer | undefined
   #isLooking = false
@@ -91,10 +93,11 @@ export class BackupSeed implements Seed {
       .openStore()
       .then(surveyRepository)
       .then(
-        (survey) => offerOf(survey, config.name),
-        (): Offer => ({ kind: 'unusable' }),
+        (survey) => [offerOf(survey, config.name), notedMembers(config, survey)] as const,
+        () => [{ kind: 'unusable' }, this.members] as const,
       )
-      .then((offer) => {
+      .then(([offer, members]) => {
+        this.members = members
         this.#offer = offer
         this.#isLooking = false
         this.#nextLookMs = clock.nowMs() + LOOK_AGAIN_MS
@@ -225,7 +228,7 @@ export class BackupSeed implements Seed {
   }
 
   #remedies(): RestoreRemedies {
-    return restoreRemedies(this.#parts.repository, restoreFlagsOf(this.#parts.config))
+    return restoreRemedies(this.#parts.repository, restoreFlagsOf(this.#parts.config, this.members))
   }
 }
 

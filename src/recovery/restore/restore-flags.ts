@@ -1,6 +1,7 @@
 /** The settings of a member, as flags of the `quorate restore` that a refusal advises. */
 
 import type { Config } from '../../config/config.ts'
+import type { InitialMember } from '../../config/initial-cluster.ts'
 import { DEFAULT_TOKEN } from '../repository/signature.ts'
 
 /** The settings of a member without data. */
@@ -15,9 +16,10 @@ export type StartSettings = Pick<
   | 'rejoinAfterLoss'
 >
 
-export function restoreFlagsOf(config: StartSettings): string[] {
+/** `noted` replaces the members of --initial-cluster. */
+export function restoreFlagsOf(config: StartSettings, noted?: readonly InitialMember[]): string[] {
   const { name, dataDirectory, walDirectory, initialCluster, initialClusterToken: token } = config
-  const members = initialCluster.ok ? initialCluster.members : []
+  const members = noted ?? (initialCluster.ok ? initialCluster.members : [])
   const listed = members.flatMap((member) => member.peerUrls.map((url) => `${member.name}=${url}`))
   const flags = {
     '--name': name,

@@ -22,7 +22,7 @@ import { hasName } from '../../config/server-url.ts'
 import type { Config } from '../../config/config.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from '../../peer/newcomer-codec.ts'
 import type { MemberId } from '../../raft/types.ts'
-import type { InitialMember } from '../../config/initial-cluster.ts'
+import { showMembers, type InitialMember } from '../../config/initial-cluster.ts'
 import type { FoundingWitness } from './founding-witness.ts'
 import {
   addHint,
@@ -87,21 +87,44 @@ export class Rejoin {
   }
 
   async resolve(): Promise<Origin> {
-    const { name, initialCluster, initialClusterToken, initialClusterState } = this.#config
+    const { initialCluster } = this.#config
     if (!initialCluster.ok) return initialCluster
-    const problem = await advertisingProblem(initialCluster, this.#ports.resolve)
+    const { resolve, seed, logger } = this.#ports
+    const problem = await advertisingProblem(initialCluster, resolve)
     if (problem !== undefined) return { ok: false, message: problem }
-    const founded = founding(name, initialCluster.members, initialClusterToken)
+    const latest = (): readonly InitialMember[] => seed?.members ?? initialCluster.members
+    for (;;) {
+      const members = latest()
+      const listed = showMembers(members)
+      if (listed !== showMembers(initialCluster.members))
+        logger.info('the backup names other members than --initial-cluster; using those', {
+          members: listed,
+        })
+      const origin = await this.#resolveAmong(members, () => showMembers(latest()) === listed)
+      if (origin !== undefined) return origin
+    }
+  }
+
+  /** Returns undefined once the members are outdated. An offer counts only for current ones. */
+  async #resolveAmong(
+    members: readonly InitialMember[],
+    isCurrent: () => boolean,
+  ): Promise<Origin | undefined> {
+    const { name, initialClusterToken, initialClusterState } = this.#config
+    const founded = founding(name, members, initialClusterToken)
     const { seed } = this.#ports
-    const seeding = seed && new Seeding(seed, name, initialCluster.members, initialClusterToken)
+    const seeding = seed && new Seeding(seed, name, members, initialClusterToken)
     const isFounder = initialClusterState === 'new'
     const mayFound = (): boolean => isFounder && seed?.mayFoundEmpty !== false
     const { clusterId } = founded
-    this.#ports.witness.watch(() => ({ clusterId, isNew: mayFound(), offer: seeding?.offer }))
-    const others = initialCluster.members.filter((member) => member.name !== name)
+    this.#ports.witness.watch(() =>
+      isCurrent() ? { clusterId, isNew: mayFound(), offer: seeding?.offer } : undefined,
+    )
+    const others = members.filter((member) => member.name !== name)
     let before: readonly string[] = []
     for (let round = 0; ; round++) {
       const reports = await this.#poll(others, clusterId)
+      if (!isCurrent()) return undefined
       const founders = foundersAmong(reports, others.length, this.#ports.witness.nonce)
       const wereNew = founders !== undefined && founders.join() === before.join()
       const isAwaited = isFounder && reports.some(({ answer }) => answer.knowsAsker)

@@ -18,6 +18,8 @@ export type OfferTexts = ReadonlyMap<string, string>
 export interface Seed {
   /** Tells the other members what this one could start with. Undefined until it has looked. */
   readonly offer: string | undefined
+  /** Replaces the members of --initial-cluster, once the seed has found a later list. */
+  readonly members?: readonly InitialMember[] | undefined
   /** Whether this member has nothing to offer, and agrees to found an empty cluster. */
   readonly mayFoundEmpty: boolean
   /** Completes "waiting for", if the seed itself holds up the start. */

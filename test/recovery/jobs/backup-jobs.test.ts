@@ -20,7 +20,7 @@ function leaderJob() {
   const server = {
     isLeading: true,
     view: {
-      applier: { repositories: { list: [] } },
+      applier: { repositories: { list: [] }, membership: {} },
       raftNode: {},
       onCommit: () => undefined,
       wallMs: () => 0,
@@ -34,6 +34,7 @@ function leaderJob() {
   }
   const [job] = backupJobs({
     server,
+    settingsAmong: () => ({}),
     settings: { location: 'place' },
     logger: { warn: () => undefined },
     start: () => ({ calls, ended: new Promise(() => undefined) }),

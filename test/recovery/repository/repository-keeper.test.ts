@@ -52,7 +52,11 @@ function newCluster(store = new MemoryStore()) {
   }
   const member = memberCalls({
     ...{ server: { identity: IDENTITY, view, propose }, logger: recordingLogger() },
-    ...{ location: store.location, signature: { token: '', peerUrls: [] }, restoreFlags: [] },
+    ...{
+      location: store.location,
+      signature: { token: '', peerUrls: [] },
+      settingsAmong: () => ({ restoreFlags: [] }),
+    },
     ...{ isWriter: () => true, isStarting: () => state.isStarting },
     wasAbsent: () => state.isStarting || absent.leader,
   } as unknown as MemberCallParts)

@@ -233,7 +233,7 @@ test.concurrent('members that were told to join restore, and wait for a late mou
   expect(await keysOf(leader)).toEqual(['key'])
 })
 
-test.concurrent('a member that lists only itself is told to list the others', async (test) => {
+test.concurrent('a member that lists only itself restores together with one that was added', async (test) => {
   const repository = bed.temporaryDirectory()
   const cluster = await bed.startCluster({
     test,
@@ -241,20 +241,24 @@ test.concurrent('a member that lists only itself is told to list the others', as
     args: ['--backup-to', repository, '--restore-if-empty'],
   })
   const founder = cluster.member(0)
-  await saved(founder, 1)
-  await readyToServe(await cluster.add())
+  const added = await cluster.add()
+  await readyToServe(added)
   await cluster.moveLeaderTo(founder)
-  await founder.waitForOutput(
-    /a restore would not work: --initial-cluster of m1 lists m1: restart it/,
-  )
-  await loseVolumes([founder])
+  await saved(founder, await put(founder, 'key'))
+  await noted(cluster.members)
+  await restorable(founder)
+  await loseVolumes(cluster.members)
   const flags = founder.arguments
-  for (const args of [flags, flags.filter((flag) => flag !== '--restore-if-empty')]) {
-    founder.launch(args)
-    expect(await founder.exited()).toMatchObject({ code: 1 })
-    expect(founder.output).toContain('may still run on m2: add the others to --initial-cluster')
-    expect(founder.output).toContain('only if they are gone for good, run')
-  }
+  founder.launch(flags.filter((flag) => flag !== '--restore-if-empty'))
+  expect(await founder.exited()).toMatchObject({ code: 1 })
+  expect(founder.output).toContain('may still run on m2: add the others to --initial-cluster')
+  expect(founder.output).toContain('only if they are gone for good, run')
+
+  founder.launch(flags)
+  await founder.waitForOutput(WAITS)
+  added.relaunch()
+  await whole(cluster)
+  expect(await keysOf(added)).toEqual(['key'])
 })
 
 test.concurrent('empty members join the one that the operator has restored', async (test) => {
