@@ -1,5 +1,6 @@
 /** Builds the parts of a member that work without a client's request: peers, upkeep and guards. */
 
+import { AlarmType } from '../codec/generated/etcdserverpb.ts'
 import type { MemberOptions } from '../config/server-options.ts'
 import { Startup } from './bootstrap/startup.ts'
 import { SERVER } from './caller.ts'
@@ -22,6 +23,7 @@ import {
   type Core,
   type PartsInput,
 } from './core-parts.ts'
+import { inBackground } from './job.ts'
 import { FollowerLags } from './monitoring/follower-lag.ts'
 import { registerFollowerLags } from './monitoring/lag-metrics.ts'
 import { registerKeyMemory } from './monitoring/load-metrics.ts'
@@ -106,7 +108,13 @@ function buildKeyMemory(
   { accounts, applier, proposer, raftNode, metrics }: Core,
   { options: { memory, heap = UNKNOWN_HEAP } }: PartsInput,
 ): KeyMemory {
-  const raiseAlarm = () => raiseSpaceAlarm(proposer, raftNode.memberId)
+  let isRaising = false
+  const raiseAlarm = (): void => {
+    if (isRaising || applier.alarms.isActive(AlarmType.NOSPACE)) return
+    isRaising = true
+    const raised = raiseSpaceAlarm(proposer, raftNode.memberId).finally(() => (isRaising = false))
+    inBackground('raising the NOSPACE alarm', raised)
+  }
   const keyMemory = new KeyMemory({ applier, heap, raiseAlarm, accounts }, memory.keyBytes)
   registerKeyMemory(metrics.registry, keyMemory)
   return keyMemory

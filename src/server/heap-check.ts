@@ -5,8 +5,6 @@
 
 import type { HeapUsage } from '../base/ports.ts'
 import { loadableBytesInHeap } from '../memory/heap-limits.ts'
-import type { LeaseTable } from '../lease/lease-table.ts'
-import type { TreeIndex } from '../mvcc/tree-index.ts'
 
 /** Leases take this much during a load. The alarm counts them higher. */
 const LOADED_LEASE_BYTES = 380
@@ -17,10 +15,10 @@ const RESTART =
 export class HeapFullError extends Error {}
 
 /** Called after each slice of a load. Throws a HeapFullError. */
-export type CheckLoad = (index: TreeIndex, leasedKeys: number, sharedBytes?: number) => void
+export type CheckLoad = (index: IndexSize, leasedKeys: number, sharedBytes?: number) => void
 
-type IndexSize = Pick<TreeIndex, 'heapBytes' | 'size'>
-type LeaseCounts = Pick<LeaseTable, 'size' | 'keyCount'>
+export type IndexSize = Readonly<Record<'heapBytes' | 'size', number>>
+export type LeaseCounts = Readonly<Record<'size' | 'keyCount', number>>
 
 export function loadedBytes(index: IndexSize, leases: LeaseCounts): number {
   return (

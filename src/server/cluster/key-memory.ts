@@ -10,19 +10,35 @@
  */
 
 import type { HeapUsage } from '../../base/ports.ts'
-import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
 import { LEASE_BYTES } from '../../memory/budget.ts'
 import type { ClientAccounts } from '../../memory/client-accounts.ts'
 import type { AccountClient } from '../../memory/client-table.ts'
 import { keyBytesInHeap, keyBytesInMemory } from '../../memory/heap-limits.ts'
-import type { Applier } from '../apply/applier.ts'
-import { fitsInHeap, loadedBytes, reportFullHeap } from '../heap-check.ts'
-import { inBackground } from '../job.ts'
+import {
+  fitsInHeap,
+  loadedBytes,
+  reportFullHeap,
+  type IndexSize,
+  type LeaseCounts,
+} from '../heap-check.ts'
+
+interface StoreSize {
+  readonly index: IndexSize & { readonly liveCount: number }
+  readonly keyCount: number
+  readonly currentRevision: number
+  readonly finishedCompactRevision: number
+  readonly unwrittenDeletions: number
+  readonly hasPendingSweeps: boolean
+}
 
 export interface KeyMemoryPorts {
-  readonly applier: Pick<Applier, 'store' | 'leases' | 'alarms'>
+  readonly applier: {
+    readonly store: StoreSize
+    readonly leases: LeaseCounts & { readonly keyBytes: number }
+  }
   readonly heap: HeapUsage
-  readonly raiseAlarm: () => Promise<unknown>
+  /** Called on every tick in which full keys have grown. */
+  readonly raiseAlarm: () => void
   readonly accounts: Pick<ClientAccounts, 'governor' | 'mayLease'>
 }
 
@@ -48,7 +64,6 @@ export class KeyMemory {
   readonly limitBytes: number
   readonly #keyBytes: number
   readonly #ports: KeyMemoryPorts
-  #isRaising = false
   #hasStopped = false
   #lastTick = { addedBytes: Infinity, revision: 0, leases: 0 }
   /** The latest value of `#addedBytes`. */
@@ -124,15 +139,11 @@ export class KeyMemory {
 
   /** A member with less memory than the others may get all its writes through them. */
   tick(afterMs: number): void {
-    const { applier, raiseAlarm, accounts } = this.#ports
+    const { raiseAlarm, accounts } = this.#ports
     this.#settledBytes = this.#addedBytes
     accounts.governor.onKeys(this.#settledBytes, afterMs)
     this.#noteCompaction()
-    if (!this.#noteGrowth() || this.#isRaising || !this.isFull) return
-    if (applier.alarms.isActive(AlarmType.NOSPACE)) return
-    this.#isRaising = true
-    const raised = raiseAlarm().finally(() => (this.#isRaising = false))
-    inBackground('raising the NOSPACE alarm', raised)
+    if (this.#noteGrowth() && this.isFull) raiseAlarm()
   }
 
   /** Returns whether a write has added memory since the previous tick. */

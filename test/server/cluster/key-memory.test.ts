@@ -92,7 +92,7 @@ class Account {
     const { governor } = new FakeProcess(2 ** 30, { limitBytes: 2 ** 31 })
     governor.onKeys = (bytes) => void (this.reportedBytes = bytes)
     const accounts = { governor, mayLease: () => true }
-    const raiseAlarm = async () => void (this.hasRaisedAlarm = true)
+    const raiseAlarm = () => void (this.hasRaisedAlarm = true)
     const { applier } = this.#member
     return new KeyMemory({ applier, heap: UNKNOWN_HEAP, accounts, raiseAlarm }, keyBytes)
   }
