@@ -5,7 +5,7 @@ import { isMemoryStop, ownerOfStop } from '../../client/errors/memory-stop.ts'
 import { COMPACTION_CAUTION } from '../../client/errors/no-room.ts'
 import { AlarmType } from '../../codec/generated/etcdserverpb.ts'
 import type { Alarm } from '../apply/alarms.ts'
-import type { KeyMemory } from './key-memory.ts'
+import type { KeyMemory } from '../../memory/key-memory.ts'
 
 const QUOTA_EXHAUSTED =
   'the space quota is exhausted: all members reject writes that need space. Compact the history ' +

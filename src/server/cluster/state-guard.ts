@@ -11,7 +11,7 @@ import {
 } from '../../codec/generated/etcdserverpb.ts'
 import type { Applier } from '../apply/applier.ts'
 import { CorruptionCheck, type HashVerdict } from './corruption-check.ts'
-import type { KeyMemory } from './key-memory.ts'
+import type { KeyMemory } from '../../memory/key-memory.ts'
 import type { Peers } from './peers.ts'
 import type { Proposer } from '../consensus/proposer.ts'
 import { Quarantine } from './quarantine.ts'

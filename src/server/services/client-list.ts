@@ -6,7 +6,7 @@ import { MissingMember_Reason as Reason } from '../../codec/generated/settingspb
 import type { Applier } from '../apply/applier.ts'
 import { findClientOrName, SHORT_SHARE, summed } from '../cluster/client-report.ts'
 import { LEASE_BYTES } from '../../memory/budget.ts'
-import type { KeyMemory } from '../cluster/key-memory.ts'
+import type { KeyMemory } from '../../memory/key-memory.ts'
 import type { MemberReports } from '../cluster/member-reports.ts'
 import { read, type ServiceMethod } from './rpc.ts'
 

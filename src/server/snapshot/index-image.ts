@@ -24,7 +24,7 @@ import { TreeIndex } from '../../mvcc/tree-index.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { SavedRevisionRange } from '../../storage/state/revision-ranges.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
-import { HeapFullError, type CheckLoad } from '../heap-check.ts'
+import { HeapFullError, type CheckLoad } from '../../memory/heap-check.ts'
 import { nextTurn } from '../turn.ts'
 
 /**

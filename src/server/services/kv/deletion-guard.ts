@@ -13,7 +13,7 @@ import type {
 import type { Store } from '../../../mvcc/store.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import type { Caller } from '../../caller.ts'
-import type { KeyMemory } from '../../cluster/key-memory.ts'
+import type { KeyMemory } from '../../../memory/key-memory.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 
 export interface DeletionGuardPorts {

@@ -16,7 +16,7 @@ import {
 } from '../../../codec/generated/etcdserverpb.ts'
 import type { Standby } from '../../apply/standby.ts'
 import { TOO_MANY_LEASES } from '../../../rpc/memory-errors.ts'
-import type { KeyMemory } from '../../cluster/key-memory.ts'
+import type { KeyMemory } from '../../../memory/key-memory.ts'
 import { etcdError } from '../../errors.ts'
 import { KeepAliveStream, type KeepAlive } from './keep-alive-stream.ts'
 import type { LeaseLoop } from '../../upkeep/lease-loop.ts'

@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { test } from 'vitest'
-import { keyRange } from '../../../src/base/key-range.ts'
-import { KeyMemory } from '../../../src/server/cluster/key-memory.ts'
-import { UNKNOWN_HEAP } from '../../../src/server/core-parts.ts'
-import { FakeProcess } from '../../memory/doubles.ts'
-import { requestEntry } from '../support/arbitrary-entries.ts'
-import { Member } from '../support/member.ts'
-import { deleteRequest, k, putRequest } from '../support/requests.ts'
+import { keyRange } from '../../src/base/key-range.ts'
+import { KeyMemory } from '../../src/memory/key-memory.ts'
+import { UNKNOWN_HEAP } from '../../src/server/core-parts.ts'
+import { FakeProcess } from './doubles.ts'
+import { requestEntry } from '../server/support/arbitrary-entries.ts'
+import { Member } from '../server/support/member.ts'
+import { deleteRequest, k, putRequest } from '../server/support/requests.ts'
 
 const FOLDERS = 4
 const SWEPT_KEYS_MIN = 20

@@ -2,8 +2,8 @@ import { expect, test, vi } from 'vitest'
 import type { Key } from '../../src/base/key.ts'
 import { TreeIndex } from '../../src/mvcc/tree-index.ts'
 import { StateBacklog } from '../../src/server/consensus/state-backlog.ts'
-import { fitsInHeap, loadCheck } from '../../src/server/heap-check.ts'
-import { recordingLogger } from './support/doubles.ts'
+import { fitsInHeap, loadCheck } from '../../src/memory/heap-check.ts'
+import { recordingLogger } from '../server/support/doubles.ts'
 
 /** About 23,500 bytes of it can be loaded. */
 function heapWith(usedBytes: number) {

@@ -9,18 +9,18 @@
  * memory has an allowance beyond the limit, and a deletion that would exceed it is refused.
  */
 
-import type { HeapUsage } from '../../base/ports.ts'
-import { LEASE_BYTES } from '../../memory/budget.ts'
-import type { ClientAccounts } from '../../memory/client-accounts.ts'
-import type { AccountClient } from '../../memory/client-table.ts'
-import { keyBytesInHeap, keyBytesInMemory } from '../../memory/heap-limits.ts'
+import type { HeapUsage } from '../base/ports.ts'
+import { LEASE_BYTES } from './budget.ts'
+import type { ClientAccounts } from './client-accounts.ts'
+import type { AccountClient } from './client-table.ts'
+import { keyBytesInHeap, keyBytesInMemory } from './heap-limits.ts'
 import {
   fitsInHeap,
   loadedBytes,
   reportFullHeap,
   type IndexSize,
   type LeaseCounts,
-} from '../heap-check.ts'
+} from './heap-check.ts'
 
 interface StoreSize {
   readonly index: IndexSize & { readonly liveCount: number }

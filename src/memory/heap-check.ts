@@ -4,7 +4,7 @@
  */
 
 import type { HeapUsage } from '../base/ports.ts'
-import { loadableBytesInHeap } from '../memory/heap-limits.ts'
+import { loadableBytesInHeap } from './heap-limits.ts'
 
 /** Leases take this much during a load. The alarm counts them higher. */
 const LOADED_LEASE_BYTES = 380
