@@ -56,6 +56,9 @@ const SERVER_TOP = [
   'server-parts',
   'core-parts',
   'background-parts',
+  'member-events',
+  'member-metrics',
+  'member-ticks',
   'member-view',
   'committed-entries',
 ]

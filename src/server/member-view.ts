@@ -3,6 +3,7 @@
  */
 
 import type { Clock } from '../base/ports.ts'
+import type { MemberOptions } from '../config/server-options.ts'
 import type { Commit } from '../mvcc/store.ts'
 import type { StateStore } from '../storage/ports.ts'
 import type { Applier } from './apply/applier.ts'
@@ -19,6 +20,7 @@ import type { Metrics } from './monitoring/metrics.ts'
 import type { RecentFigures } from './monitoring/recent-figures.ts'
 import type { SlowRequests } from './monitoring/slow-requests.ts'
 import type { StandbyHealth } from './monitoring/standby-health.ts'
+import type { ServerParts } from './server-parts.ts'
 import type { ClientListService } from './services/client-list.ts'
 import type { KeyAccess } from './services/auth/key-access.ts'
 import type { SettingsService } from './services/settings/settings-service.ts'
@@ -76,4 +78,19 @@ export interface MemberView {
   readonly sweepsWritten: () => Promise<void>
   /** Registers a listener for every new revision. It runs while the entry is applied. */
   readonly onCommit: (listener: (commit: Commit) => void) => void
+}
+
+export function viewOf(
+  parts: ServerParts,
+  { clock, wallMs, quotaBackendBytes }: MemberOptions,
+  member: Pick<MemberView, 'hasStarted' | 'onCommit'>,
+): MemberView {
+  const { access, clients, settings, usage } = parts.services
+  return {
+    ...parts,
+    ...member,
+    ...{ access, clients, settings, meter: usage.meter, clock, wallMs, quotaBackendBytes },
+    clusterId: parts.consensus.headers.clusterId,
+    sweepsWritten: () => parts.upkeep.sweeper.until(() => !parts.applier.store.hasPendingSweeps),
+  }
 }

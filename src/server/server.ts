@@ -1,6 +1,6 @@
-/** One member, from start to stop. It connects the events of its parts, and ticks them. */
+/** One member, from start to stop, as the process and its jobs see it. */
 
-import type { BackupReport, Intake } from '../codec/generated/quoratepb.ts'
+import type { BackupReport } from '../codec/generated/quoratepb.ts'
 import type { MemberOptions } from '../config/server-options.ts'
 import type { Commit } from '../mvcc/store.ts'
 import type { MemberId } from '../raft/types.ts'
@@ -11,10 +11,12 @@ import { SERVER } from './caller.ts'
 import type { Peers } from './cluster/peers.ts'
 import type { ProposedRequest } from './consensus/proposer.ts'
 import { EtcdSnapshot } from './etcd-files/etcd-snapshot.ts'
-import type { MemberView } from './member-view.ts'
+import { listenToRaft, startPeers } from './member-events.ts'
+import { registerMemberMetrics } from './member-metrics.ts'
+import { MemberTicks } from './member-ticks.ts'
+import { viewOf, type MemberView } from './member-view.ts'
 import { HandlingTimes } from './monitoring/handling-times.ts'
 import type { Metrics } from './monitoring/metrics.ts'
-import { Pulse } from './pulse.ts'
 import { buildParts, type ServerParts } from './server-parts.ts'
 import { intercept, type Interceptors } from './services/interceptors.ts'
 import type { ServiceMethod } from './services/rpc.ts'
@@ -38,16 +40,14 @@ export class MemberServer {
   readonly #storage: OpenedStorage
   readonly #parts: ServerParts
   readonly #interceptors: Interceptors
-  readonly #pulse: Pulse
-  #cacheBytes = 0
-  #isCaughtUp = false
+  readonly #ticks: MemberTicks
   #onLeading: (() => void) | undefined
   #isDraining = false
   #isHalted = false
   #isStopped = false
 
   constructor(storage: OpenedStorage, member: Bootstrapped, options: MemberOptions) {
-    const { clock, wallMs, quotaBackendBytes, pause } = options
+    const { clock, pause } = options
     const commitListeners: ((commit: Commit) => void)[] = []
     const parts = buildParts({
       storage,
@@ -57,61 +57,30 @@ export class MemberServer {
         for (const listener of commitListeners) listener(commit)
       },
       isStopped: () => this.#isStopped,
-      overdueMs: () => this.#pulse.overdueMs,
+      overdueMs: () => this.#ticks.pulse.overdueMs,
       jobs: this.jobs,
     })
+    registerMemberMetrics(parts, options)
     const { metrics, guard } = parts
-    const { access, authentication, settings } = parts.services
+    const { authentication } = parts.services
     this.accounts = parts.accounts
     this.monitors = parts.monitors
     this.metrics = metrics
     this.peers = parts.peers
-    const onCommit: MemberView['onCommit'] = (listener) => void commitListeners.push(listener)
-    const { clusterId } = parts.consensus.headers
-    this.view = {
-      applier: parts.applier,
-      state: parts.state,
-      raftNode: parts.raftNode,
-      readIndex: parts.readIndex,
-      backlog: parts.backlog,
-      commitWatch: parts.commitWatch,
-      reads: parts.reads,
-      peers: parts.peers,
-      reports: parts.reports,
-      leaseLoop: parts.leaseLoop,
-      metrics: parts.metrics,
-      quotas: parts.quotas,
-      figures: parts.figures,
-      elections: parts.elections,
-      slowRequests: parts.slowRequests,
-      standbyHealth: parts.standbyHealth,
-      time: parts.time,
-      clients: parts.services.clients,
-      clusterId,
-      access,
-      settings,
-      clock,
-      wallMs,
-      quotaBackendBytes,
-      meter: parts.services.usage.meter,
-      hasStarted: () => this.#isCaughtUp,
-      sweepsWritten: () => parts.upkeep.sweeper.until(() => !parts.applier.store.hasPendingSweeps),
-      onCommit,
-    }
+    this.view = viewOf(parts, options, {
+      hasStarted: () => this.#ticks.isCaughtUp,
+      onCommit: (listener) => void commitListeners.push(listener),
+    })
     this.#options = options
     this.#storage = storage
     this.#parts = parts
     const isTimed = options.metrics === 'extensive'
     const times = isTimed ? new HandlingTimes(metrics.registry, clock) : undefined
     this.#interceptors = { pause, times, guard, authentication }
-    this.#pulse = new Pulse({
-      clock,
-      heartbeatIntervalMs: options.heartbeatIntervalMs,
-      tick: (afterMs, lateMs) => this.#tick(afterMs, lateMs),
-      mayRest: (ms) => options.mayRest === true && this.#mayRest(ms),
+    this.#ticks = new MemberTicks(parts, options, this.jobs)
+    listenToRaft(parts, this.#ticks.pulse, () => {
+      if (this.#onLeading !== undefined && this.isLeading) this.#onLeading()
     })
-    this.#sizeCache()
-    this.#listenToRaft()
   }
 
   get isAuthEnabled(): boolean {
@@ -136,8 +105,8 @@ export class MemberServer {
     const { logger } = this.#options
     const { clusterId, memberId } = consensus.headers
     logger.info(`starting member ${memberId} in cluster ${clusterId}`)
-    this.#pulse.start()
-    this.#startPeers()
+    this.#ticks.pulse.start()
+    startPeers(this.#parts, this.#options)
     await startup.replay()
     figures.skipWrites()
     stateGuard.start()
@@ -145,7 +114,7 @@ export class MemberServer {
     await startup.publish()
     this.peers.onCaughtUp()
     stateGuard.onCaughtUp()
-    this.#isCaughtUp = true
+    this.#ticks.isCaughtUp = true
   }
 
   /** Returns etcd's API, behind the interceptors. */
@@ -248,7 +217,7 @@ export class MemberServer {
     leaseLoop.stop()
     leadership.stop()
     consensus.endRequests()
-    this.#pulse.stop()
+    this.#ticks.pulse.stop()
     await consensus.raftNode.stop()
     await this.peers.stop()
     await upkeep.stop()
@@ -273,7 +242,7 @@ export class MemberServer {
     this.#parts.leadership.stop()
     consensus.endRequests()
     this.#parts.confirmations.stop()
-    this.#pulse.stop()
+    this.#ticks.pulse.stop()
     stateGuard.stop()
     startup.stop()
     this.#parts.autoCompactor?.stop()
@@ -285,137 +254,5 @@ export class MemberServer {
     await this.#parts.retention.idle()
     await this.#storage.log.close()
     await this.#storage.state.close()
-  }
-
-  #listenToRaft(): void {
-    const { consensus, leadership, committed, leaseLoop, stateGuard, upkeep, startup } = this.#parts
-    const { raftNode, readIndex, proposer } = consensus
-    proposer.observeTimeouts((write) => this.#parts.slowRequests.onTimedOut(write))
-    raftNode.listen({
-      onBeforeReady: () => readIndex.flush(),
-      onMessages: (messages) => this.peers.send(messages),
-      applyBytes: (unappliedBytes, nowMs) => this.#parts.watchHub.takeTurn(unappliedBytes, nowMs),
-      onCommitted: (entries) => committed.apply(entries),
-      onReadStates: (states) => readIndex.onReadStates(states),
-      onRefused: (forwardIds) => proposer.onRefused(forwardIds),
-      onSnapshotsDue: (ids) => {
-        this.#parts.retention.onSnapshots(ids)
-        this.peers.sendSnapshots(ids)
-      },
-      onSnapshot: (snapshot) => this.peers.install(snapshot),
-      onInstalled: () => this.#onInstalled(),
-      onLeader: (leader) => this.#onLeader(leader),
-      onProposalTarget: () => proposer.retryHeld(),
-      onAdvanced: () => {
-        this.#pulse.wake()
-        leadership.onChange()
-        consensus.onAdvanced()
-        leaseLoop.onAdvanced()
-        stateGuard.onApplied()
-        this.#parts.keyMemory.onApplied()
-        this.#parts.standbyHealth.onApplied()
-        readIndex.onApplied()
-        upkeep.onAdvanced()
-        startup.onAdvanced()
-        if (this.#onLeading !== undefined && this.isLeading) this.#onLeading()
-      },
-    })
-  }
-
-  #tick(afterMs: number, lateMs: number): void {
-    const { clock, ageClock, pause } = this.#options
-    const parts = this.#parts
-    this.metrics.process?.onTick(lateMs)
-    this.metrics.host?.tick(lateMs)
-    for (const job of this.jobs) job.tick()
-    if (pause?.allowsTick() === false) return parts.leaseLoop.skipTick(afterMs, lateMs)
-    parts.consensus.tick(afterMs, lateMs)
-    parts.commitWatch.tick(afterMs)
-    parts.leadership.tick(afterMs)
-    parts.accounts.tick(afterMs)
-    parts.monitors.tick(afterMs)
-    this.#sizeCache()
-    parts.guard.tick()
-    parts.figures.tick(afterMs)
-    parts.services.tick()
-    parts.slowRequests.tick()
-    parts.leaseLoop.tick(afterMs, lateMs)
-    parts.stateGuard.tick()
-    parts.upkeep.tick(afterMs)
-    parts.autoCompactor?.tick((ageClock ?? clock).nowMs())
-    parts.peers.tick()
-    parts.reports.tick()
-    parts.retention.tick(afterMs)
-    parts.startup.tick()
-    parts.confirmations.tick()
-    parts.removal.tick()
-    if (!this.#isCaughtUp) return
-    parts.keyMemory.tick(afterMs)
-    parts.memoryStop.tick()
-    parts.promotion?.tick()
-  }
-
-  #sizeCache(): void {
-    const bytes = this.#options.memory.recordCacheBytes * this.accounts.governor.cacheShare
-    if (bytes !== this.#cacheBytes)
-      this.#parts.applier.store.resizeCache((this.#cacheBytes = bytes))
-  }
-
-  /** Whether ticks would find nothing to do for the next `ms`, unless Raft advances. */
-  #mayRest(ms: number): boolean {
-    const { applier, consensus, services, leaseLoop, autoCompactor } = this.#parts
-    const { clock, ageClock } = this.#options
-    const isAlone = this.#isCaughtUp && applier.membership.members.length === 1
-    const isIdle = isAlone && consensus.isIdle && !services.authentication.hasTokens
-    const lookMs = autoCompactor?.nextCheckMs ?? Infinity
-    if (this.accounts.governor.isTight || this.metrics.process?.isWatched === true) return false
-    return isIdle && leaseLoop.mayRest(ms) && lookMs > (ageClock ?? clock).nowMs() + ms
-  }
-
-  #onLeader(leader: MemberId): void {
-    const { leaseLoop, leadership, consensus, elections } = this.#parts
-    leaseLoop.onLeader()
-    leadership.onChange()
-    consensus.onLeader(leader)
-    elections.onLeader(leader, consensus.raftNode.term)
-  }
-
-  #onInstalled(): void {
-    this.#parts.figures.skipWrites()
-    this.peers.onInstalled()
-    this.#parts.upkeep.onInstalled()
-    this.#parts.consensus.proposer.onInstalled()
-    this.#parts.stateGuard.onAlarms()
-  }
-
-  #intake(): Intake {
-    const { raftNode, backlog } = this.#parts
-    const isReceiving = this.#options.transport.isReceivingEntries?.(raftNode.leader) === true
-    return {
-      isBelowLowWater: backlog.isBelowLowWater && !raftNode.isStalled && !raftNode.isApplyBehind,
-      isBusy: raftNode.awaitsDisk || isReceiving,
-    }
-  }
-
-  #startPeers(): void {
-    const { applier, leaseLoop, services, stateGuard, readmission, startup } = this.#parts
-    applier.membership.onChanged(() => {
-      this.peers.updateMembers()
-      // The applied index does not include the change yet.
-      queueMicrotask(() => this.#parts.removal.tick())
-    })
-    this.peers.start(
-      {
-        renew: (lease) => leaseLoop.renewForMember(lease),
-        remaining: (lease) => leaseLoop.remainingForMember(lease),
-        promote: (memberId) => services.cluster.promote(memberId, SERVER),
-        compareState: (point) => stateGuard.compare(point),
-        wallMs: this.#options.wallMs,
-        intake: () => this.#intake(),
-        report: (request) => this.#parts.reports.answer(request),
-        readmit: (request) => readmission.readmit(request),
-      },
-      () => startup.onForeign(),
-    )
   }
 }
