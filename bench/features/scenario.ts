@@ -10,13 +10,13 @@ import { environment, type Target } from '../servers/server-process.ts'
 import { KEYS_STEP, sizesOf } from './inputs.ts'
 import { isJob, type Job, type Store } from './job.ts'
 import { cyclesOf } from './rows.ts'
-import { cheapest, type Samples } from './sample.ts'
+import type { Samples } from './sample.ts'
 import { Stores, type StoreKind } from './stores.ts'
 import { progressLine, type FeatureRow } from './summary.ts'
 import { faultsOf, type Growth } from './verdict.ts'
-import type { Order } from './worker.ts'
+import type { Measurement, Order, Pace } from './worker.ts'
 
-type Measure = (store: Store) => Promise<Samples>
+type Measure = (store: Store, pace?: Pace) => Promise<Measurement>
 
 interface Sides {
   readonly ours: Readonly<Record<StoreKind, Store>>
@@ -25,10 +25,10 @@ interface Sides {
 
 const WORKER = fileURLToPath(new URL('./worker.js', import.meta.url))
 /** A cycle's time limit, and what each key of the store adds to it. */
-const LIMIT_MS = 60_000
+const LIMIT_MS = 120_000
 const LIMIT_MS_PER_KEY = 0.5
-/** A row fails only if it still exceeds a limit after this many measurements. */
-const ATTEMPTS = 4
+/** A row fails only if it exceeds a limit in each of this many measurements. */
+const ATTEMPTS = 3
 
 export async function benchFeatures(
   targets: readonly Target[],
@@ -47,7 +47,8 @@ export async function benchFeatures(
     const sides = await openSides(stores, needed)
     const rows: FeatureRow[] = []
     for (const { cycle, jobs } of chosen) {
-      const measured = await rowsOf(jobs, sides, (store) => inWorker({ store, cycle, rounds }))
+      const measure: Measure = (store, pace) => inWorker({ store, cycle, rounds, pace })
+      const measured = await rowsOf(jobs, sides, measure)
       for (const row of measured) console.error(progressLine(row))
       rows.push(...measured)
     }
@@ -88,7 +89,7 @@ async function rowsOf(jobs: readonly Job[], sides: Sides, measure: Measure): Pro
     const theirs: [string, Samples][] = []
     for (const [{ kind, label }, store] of sides.others) {
       if (kind === 'etcd' && !runsOnEtcd(jobs)) continue
-      theirs.push([label, await measure(store).catch(failedOn(label))])
+      theirs.push([label, (await measure(store).catch(failedOn(label))).samples])
     }
     return jobs.map(({ name }, i) => ({
       name,
@@ -101,27 +102,41 @@ async function rowsOf(jobs: readonly Job[], sides: Sides, measure: Measure): Pro
   }
 }
 
+/**
+ * Code gets faster with each pass, so all stores get as many passes as the large one. A server's
+ * cache of records empties within seconds, so later attempts also space them as far apart.
+ */
 async function growthsOf(
   jobs: readonly Job[],
   stores: Sides['ours'],
   measure: Measure,
 ): Promise<Growth[]> {
-  const kinds: StoreKind[] = ['usual', 'large']
-  if (jobs.some(({ reach }) => reach === 'part')) kinds.push('crowded')
-  const best: Record<StoreKind, Samples> = { usual: {}, large: {}, crowded: {} }
-  for (let attempt = 1; ; attempt++) {
-    for (const kind of kinds) {
-      const samples = await measure(stores[kind]).catch(failedOn(`the ${kind} store`))
-      for (const { name } of jobs) best[kind][name] = cheapest(samples[name]!, best[kind][name])
+  const on = (kind: StoreKind, pace?: Pace): Promise<Measurement> =>
+    measure(stores[kind], pace).catch(failedOn(`the ${kind} store`))
+  const growths: Growth[] = []
+  for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
+    const large = await on('large')
+    const pace = { passes: large.passes, passMs: attempt === 1 ? 0 : large.passMs }
+    const usual = await on('usual', pace)
+    const crowded = jobs.some(({ reach }) => reach === 'part')
+      ? await on('crowded', pace)
+      : undefined
+    for (const [i, { name, reach }] of jobs.entries()) {
+      if (hasPassed(growths[i])) continue
+      growths[i] = {
+        reach,
+        usual: usual.samples[name]!,
+        large: large.samples[name]!,
+        crowded: reach === 'part' ? crowded?.samples[name] : undefined,
+      }
     }
-    const growths = jobs.map(({ name, reach }) => ({
-      reach,
-      usual: best.usual[name]!,
-      large: best.large[name]!,
-      crowded: reach === 'part' ? best.crowded[name] : undefined,
-    }))
-    if (attempt === ATTEMPTS || growths.flatMap(faultsOf).length === 0) return growths
+    if (growths.every(hasPassed)) break
   }
+  return growths
+}
+
+function hasPassed(growth: Growth | undefined): boolean {
+  return growth !== undefined && faultsOf(growth).length === 0
 }
 
 function failedOn(place: string): (cause: Error) => never {
@@ -130,7 +145,7 @@ function failedOn(place: string): (cause: Error) => never {
   }
 }
 
-function inWorker(order: Order): Promise<Samples> {
+function inWorker(order: Order): Promise<Measurement> {
   return new Promise((resolve, reject) => {
     const timeout = LIMIT_MS + LIMIT_MS_PER_KEY * order.store.sizes.flat
     const settings = { env: environment, timeout }

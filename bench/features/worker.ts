@@ -3,6 +3,7 @@
  * own, so that a client's memory and compiled code owe nothing to earlier rows.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { reasonOf } from '../../src/base/reason.ts'
 import { isJob, mismatchOf } from './job.ts'
@@ -16,25 +17,50 @@ export interface Order {
   /** An index into `cyclesOf`. */
   readonly cycle: number
   readonly rounds: number
+  readonly pace: Pace | undefined
 }
 
-/** A short cycle repeats for this long, so that both sides reach their compiled code. */
-const SHORTEST_MS = 200
-/** A long cycle is precise enough without all its rounds. */
-const LONGEST_MS = 4000
+export interface Pace {
+  readonly passes: number
+  /** The time from the start of one pass to that of the next, unless a pass takes longer. */
+  readonly passMs: number
+}
+
+export interface Measurement extends Pace {
+  readonly samples: Samples
+}
+
+/** A short cycle repeats until it has taken this much CPU time. */
+const SHORTEST_MS = 150
+/** A long cycle is precise enough after two passes, the first of which fills the caches. */
+const LONGEST_MS = 3000
 /** A server must rest for this share of a job's time before the job counts as finished. */
 const REST_SHARE = 0.05
 
-async function measureCycle(cycle: Cycle, site: Site, rounds: number): Promise<Samples> {
+async function measureCycle(cycle: Cycle, site: Site, order: Order): Promise<Measurement> {
   const samples: Samples = {}
+  const serverCost = meterServers(site.pids)
   const startMs = performance.now()
-  for (let pass = 1; ; pass++) {
+  let clientMs = 0
+  for (let passes = 1; ; passes++) {
     for (const step of cycle) {
-      if (isJob(step)) samples[step.name] = cheapest(await measure(step, site), samples[step.name])
-      else if ((await step(site, pass === 1)) !== false) await untilAtRest(site.pids, 5)
+      if (isJob(step)) {
+        const sample = await measure(step, site)
+        samples[step.name] = cheapest(sample, samples[step.name])
+        clientMs += sample.client.cpuMs
+      } else if ((await step(site, passes === 1)) !== false) await untilAtRest(site.pids, 5)
     }
-    if (performance.now() - startMs > (pass < rounds ? LONGEST_MS : SHORTEST_MS)) return samples
+    const elapsedMs = performance.now() - startMs
+    if (isEnough(order, passes, clientMs + serverCost().cpuMs))
+      return { samples, passes, passMs: elapsedMs / passes }
+    await sleep(Math.max(0, passes * (order.pace?.passMs ?? 0) - elapsedMs))
   }
+}
+
+/** Goes by CPU time, so that a busy machine makes as many passes as an idle one. */
+function isEnough(order: Order, passes: number, cpuMs: number): boolean {
+  if (order.pace !== undefined) return passes === order.pace.passes
+  return passes >= order.rounds ? cpuMs > SHORTEST_MS : passes > 1 && cpuMs > LONGEST_MS
 }
 
 async function measure({ name, run, expected }: Job, site: Site): Promise<Sample> {
@@ -57,11 +83,12 @@ async function measure({ name, run, expected }: Job, site: Site): Promise<Sample
 // A bare signal would skip the 'exit' handler that kills a running command.
 for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
 try {
-  const { store, cycle, rounds } = JSON.parse(process.argv[2]!) as Order
+  const order = JSON.parse(process.argv[2]!) as Order
+  const { store, cycle } = order
   const library = (await import(pathToFileURL(store.libraryFile).href)) as Site['library']
   const db = await library.connect({ endpoints: store.endpoint, timeoutMs: 600_000 })
   const site = { ...store, library, db, variables: {} }
-  console.log(JSON.stringify(await measureCycle(cyclesOf(store.sizes)[cycle]!, site, rounds)))
+  console.log(JSON.stringify(await measureCycle(cyclesOf(store.sizes)[cycle]!, site, order)))
   await db.close()
   process.exit(0)
 } catch (error) {
