@@ -14,7 +14,7 @@ const KEPT = 'dist-bench/failures'
 
 /** Another `seed` gives the simulator, the chaos runs and the fuzzer other inputs. */
 export function releaseChecks(seed = 1) {
-  const checks = { ...simulated(seed), ...underLoad(), ...underFaults(seed), ...outside() }
+  const checks = { ...simulated(seed), ...underLoad(seed), ...underFaults(seed), ...outside() }
   return Object.entries(checks).map(([name, steps]) => ({ name, steps }))
 }
 
@@ -93,7 +93,7 @@ function simulated(seed) {
   }
 }
 
-function underLoad() {
+function underLoad(seed) {
   const storm = 'bench storm --only quorate'
   return {
     storms: [
@@ -106,6 +106,15 @@ function underLoad() {
       },
     ],
     growth: [{ title: 'growth', script: 'bench soak', minutes: 10, summary: summaries.growth }],
+    features: [
+      {
+        title: 'features at ten times the size',
+        script: `bench features --only quorate --seed ${seed}`,
+        short: '--rows /flat/ --keys 50000 --rounds 2',
+        minutes: 2,
+        summary: summaries.features,
+      },
+    ],
     'long-tests': [
       { title: 'long tests', script: 'test:long', minutes: 83, summary: summaries.tests },
       {

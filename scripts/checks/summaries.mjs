@@ -6,6 +6,7 @@
 export const tests = (output) => /^ +Tests +(.+) \(\d+\)$/m.exec(output)?.[1].replaceAll(' |', ',')
 export const proof = (output) => /: (?:ok|FAILED): (.+) \(logs in /.exec(output)?.[1]
 export const mutants = (output) => /^\d+ of \d+ caught/m.exec(output)?.[0]
+export const features = (output) => /^\d+ of \d+ rows passed$/m.exec(output)?.[0]
 export const schedules = (output) => /^\d+ schedules, \d+ failed(?=,)/m.exec(output)?.[0]
 
 export function drills(output) {

@@ -34,6 +34,7 @@ export const PACKAGES = [
   { from: 'debian', name: 'strace', programs: ['strace'] },
   { from: 'debian', name: 'systemd', programs: ['systemd-analyze'] },
   { from: 'debian', name: 'systemd-container', programs: ['systemd-nspawn'] },
+  { from: 'debian', name: 'time', programs: ['time'] },
   { from: 'debian', name: 'tzdata', programs: [] },
   { from: 'debian', name: 'util-linux', programs: ['flock', 'setpriv', 'setsid', 'unshare'] },
   { from: 'debian', name: 'zsh', programs: ['zsh'] },

@@ -48,6 +48,7 @@ test.each([
     '6 starts, 0 wrong',
   ],
   ['growth', '| 1 | yes |\n| 2 |  NO |', '1 of 2 resources level off'],
+  ['features', '- ls: the server is slow\n8 of 9 rows passed\n', '8 of 9 rows passed'],
   ['storms', STORMS, '2 storms'],
 ])('the summary of %s has the figures of the output, or none', (tool, output, figures) => {
   const summary = Reflect.get(summaries, tool)
