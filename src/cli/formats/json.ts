@@ -51,12 +51,14 @@ export function responseJson(type: string, response: DecodedMessage, isHex: bool
 export function withoutZeros(value: Value, hasHexIds = false): Value {
   if (isList(value)) return value.map((item) => withoutZeros(item, hasHexIds))
   if (!isMessage(value)) return value
-  const entries = Object.entries(value).flatMap(([name, field]): [string, Value][] => {
-    if (isZero(field)) return []
+  const kept: Record<string, Value> = {}
+  for (const name in value) {
+    const field = value[name]
+    if (isZero(field)) continue
     const isHexId = hasHexIds && typeof field === 'bigint' && /^ID$|_id$/.test(name)
-    return [[name, isHexId ? field.toString(16) : withoutZeros(field, hasHexIds)]]
-  })
-  return Object.fromEntries(entries)
+    kept[name] = isHexId ? field.toString(16) : withoutZeros(field, hasHexIds)
+  }
+  return kept
 }
 
 /** Writes 64-bit integers as exact numbers, and bytes in base64. */
@@ -65,8 +67,10 @@ export function jsonText(value: Value): string {
   if (value instanceof Uint8Array) return `"${Buffer.from(value).toString('base64')}"`
   if (isList(value)) return `[${value.map(jsonText).join(',')}]`
   if (isMessage(value)) {
-    const fields = Object.entries(value).filter(([, field]) => field !== undefined)
-    return `{${fields.map(([name, field]) => `"${name}":${jsonText(field)}`).join(',')}}`
+    const fields: string[] = []
+    for (const name in value)
+      if (value[name] !== undefined) fields.push(`"${name}":${jsonText(value[name])}`)
+    return `{${fields.join(',')}}`
   }
   return JSON.stringify(value).replaceAll(UNSAFE, (character) => {
     return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
