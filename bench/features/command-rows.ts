@@ -19,6 +19,7 @@ export const readingCommands = (n: Sizes): Rows => [
   both('get /flat/ --prefix --count-only -w fields', 'part', `"Count" : ${n.flat}\n`),
   both('get /flat/ --prefix --limit 10', 'none', ['/flat/', 10]),
   both('get /flat/ --prefix --limit 10 --sort-by MODIFY', 'part', ['/flat/', 10]),
+  both('get /flat/ --prefix --limit 10 --order DESCEND', 'none', ['/flat/', 10]),
   both('get /large/ --prefix', 'part', ['/large/', n.large]),
   own('ls /', 'none', '/flat/\n'),
   own('ls /flat/', 'part', ['/flat/', n.flat]),

@@ -53,6 +53,7 @@ import {
   changedSizeOf,
   countNode,
   keysOfNode,
+  nthLastOfNode,
   walkChanged,
   walkNewest,
   walkNode,
@@ -261,6 +262,18 @@ export class OrderedMap<V> {
     liveAt: (value: V, stamp: number) => boolean,
   ): number {
     return countNode(this.#root, start, end, stamp, liveAt, this.#measure)
+  }
+
+  /** Of the keys that `countLive` counts, returns the last for a `rank` of 1, and so on. */
+  nthLast(
+    start: Key | undefined,
+    end: Key | undefined,
+    stamp: number,
+    rank: number,
+    liveAt: (value: V, stamp: number) => boolean,
+  ): Key | undefined {
+    const found = nthLastOfNode(this.#root, start, end, stamp, rank, liveAt, this.#measure)
+    return typeof found === 'number' ? undefined : found
   }
 
   /**

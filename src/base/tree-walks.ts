@@ -35,6 +35,38 @@ export function countNode<V>(
   return total
 }
 
+/** Returns the key if the node has it, and otherwise its rank among the keys before the node. */
+export function nthLastOfNode<V>(
+  node: Node<V>,
+  start: Key | undefined,
+  end: Key | undefined,
+  stamp: number,
+  rank: number,
+  liveAt: (value: V, stamp: number) => boolean,
+  measure: ValueMeasure<V>,
+): Key | number {
+  if (!(node instanceof Branch)) {
+    const first = start === undefined ? 0 : node.lowerBound(start)
+    for (let i = (end === undefined ? node.keys.length : node.lowerBound(end)) - 1; i >= first; i--)
+      if (liveAt(node.values[i]!, stamp) && --rank === 0) return node.at(i)
+    return rank
+  }
+  const first = start === undefined ? 0 : childSlot(node.keys, start)
+  const last = end === undefined ? node.children.length - 1 : childSlot(node.keys, end)
+  for (let i = last; i >= first; i--) {
+    const from = i === first ? start : undefined
+    const to = i === last ? end : undefined
+    const isCounted = from === undefined && to === undefined && node.newest[i]! <= stamp
+    const found =
+      isCounted && node.live[i]! < rank
+        ? rank - node.live[i]!
+        : nthLastOfNode(childAt(node, i, measure), from, to, stamp, rank, liveAt, measure)
+    if (typeof found !== 'number') return found
+    rank = found
+  }
+  return rank
+}
+
 /** The result may be the node's own array. */
 export function keysOfNode<V>(
   node: Node<V>,

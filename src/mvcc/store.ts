@@ -227,6 +227,12 @@ export class Store {
     return this.#index.count(range, revision)
   }
 
+  /** Returns the first of a range's last `count` keys, or undefined if it has fewer. */
+  startOfLast(range: KeyRange, revision: number, count: number): Key | undefined {
+    this.#checkNotCompacted(revision)
+    return this.#index.startOfLast(range, revision, count)
+  }
+
   cursor(range: KeyRange, revision: number): RangeCursor {
     this.#checkNotCompacted(revision)
     return new RangeCursor(this, range, revision)

@@ -149,6 +149,12 @@ export class TreeIndex {
     return this.#keys.countLive(start, rangeEnd(range), revision, isLiveAt)
   }
 
+  startOfLast(range: KeyRange, revision: number, count: number): Key | undefined {
+    if (range.type === 'point') return undefined
+    if (range.type === 'half-open' && range.end <= range.start) return undefined
+    return this.#keys.nthLast(rangeStart(range), rangeEnd(range), revision, count, isLiveAt)
+  }
+
   /** Up to `max` versions visible at `revision` with start <= key < end, in key order. */
   versionsAt(start: Key, end: Key | undefined, revision: number, max: number): KeyVersion[] {
     const found: KeyVersion[] = []

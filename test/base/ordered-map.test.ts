@@ -215,7 +215,13 @@ describe('OrderedMap', () => {
           const liveAt = (item: Item, at: number): boolean => item.live && item.stamp <= at
           const expected = model.entries(start, end).filter(([, item]) => liveAt(item, stamp))
           const isEmpty = start !== undefined && end !== undefined && end <= start
-          if (!isEmpty) expect(map.countLive(start, end, stamp, liveAt)).toBe(expected.length)
+          if (isEmpty) return
+          expect(map.countLive(start, end, stamp, liveAt)).toBe(expected.length)
+          const ranks = Array.from({ length: expected.length + 1 }, (_, i) => i + 1)
+          expect(ranks.map((rank) => map.nthLast(start, end, stamp, rank, liveAt))).toEqual([
+            ...expected.map(([key]) => key).toReversed(),
+            undefined,
+          ])
         },
       ),
       { numRuns: 20 * TEST_FACTOR },

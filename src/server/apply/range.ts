@@ -53,6 +53,8 @@ export class RangeExecution {
   readonly #collectMax: number
   /** True if keys are returned in walk order, so they need not be collected first. */
   readonly #isWalk: boolean
+  /** True if the walk starts near the end of the range, so that it does not count the range. */
+  readonly #skipsKeys: boolean
   #kvs: EncodedKeyValue[] = []
   /** How many of `#chosen` have been fetched. */
   #fetched = 0
@@ -84,8 +86,15 @@ export class RangeExecution {
     this.#request = request
     this.#range = keyRange(request.key, request.rangeEnd)
     this.revision = revision
-    this.#cursor = request.countOnly ? undefined : keys.cursor(this.#range, revision)
-    this.#collectMax = collectMax(request)
+    // Only the store can count back from a range's end; a transaction's view cannot.
+    const start =
+      keys === store && wantsLastKeys(request)
+        ? store.startOfLast(this.#range, revision, request.limit + 1)
+        : undefined
+    this.#skipsKeys = start !== undefined
+    const walked = start === undefined ? this.#range : keyRange(start, request.rangeEnd)
+    this.#cursor = request.countOnly ? undefined : keys.cursor(walked, revision)
+    this.#collectMax = this.#skipsKeys ? request.limit + 1 : collectMax(request)
     this.#isWalk =
       request.limit <= 0 &&
       request.sortTarget === SortTarget.KEY &&
@@ -148,7 +157,7 @@ export class RangeExecution {
 
   /** A walk that reached the end of the range has already counted it. */
   #count(): number {
-    if (this.#cursor?.isDone === true) return this.#visited
+    if (this.#cursor?.isDone === true && !this.#skipsKeys) return this.#visited
     return (this.#total ??= this.#keys.count(this.#range, this.revision))
   }
 
@@ -232,6 +241,13 @@ function collectMax(request: RangeRequest): number {
   const sortsPrefix = request.sortTarget !== SortTarget.KEY && hasFilters(request)
   if (request.limit <= 0 || !naturalOrder || sortsPrefix) return Number.MAX_SAFE_INTEGER
   return request.limit + 1
+}
+
+/** A page in descending key order needs only the last limit + 1 keys. */
+function wantsLastKeys(request: RangeRequest): boolean {
+  const { sortOrder, sortTarget, limit } = request
+  const isDescending = sortOrder === SortOrder.DESCEND && sortTarget === SortTarget.KEY
+  return isDescending && limit > 0 && !hasFilters(request)
 }
 
 function hasFilters(request: RangeRequest): boolean {

@@ -213,6 +213,17 @@ test('a step handles no more keys than its budget', () => {
   expect(execution.result().kvs).toHaveLength(20)
 })
 
+test('a page in descending order visits only its own keys and one more', () => {
+  const kv = new MemoryKv()
+  for (let i = 0; i < 500; i++) applyPut(kv, putRequest({ key: k(`k${100 + i}`) }))
+  const { store } = kv
+  const looked = vi.spyOn(store, 'versionsAt')
+  const request = rangeRequest({ key: k('k'), rangeEnd: k('k500'), sortOrder: 2, limit: 2 })
+  const result = plainRange(executeRange(store, request, store.currentRevision))
+  expect(result).toMatchObject({ kvs: [{ key: 'k499' }, { key: 'k498' }], more: true, count: 400 })
+  expect(looked.mock.results.flatMap(({ value }) => value)).toHaveLength(3)
+})
+
 test('a step ends early when the records are long', () => {
   const kv = new MemoryKv()
   const value = Buffer.alloc(400 * 1024)
