@@ -264,7 +264,7 @@ export class OrderedMap<V> {
     return countNode(this.#root, start, end, stamp, liveAt, this.#measure)
   }
 
-  /** Of the keys that `countLive` counts, returns the last for a `rank` of 1, and so on. */
+  /** Returns one of the keys that `countLive` counts: the last for a `rank` of 1, and so on. */
   nthLast(
     start: Key | undefined,
     end: Key | undefined,
