@@ -26,7 +26,7 @@ export async function fillCompileCache(folder, cwd, quick) {
   const program = join(folder, 'bin/quorate')
   const cache = join(folder, 'lib/dist/server/.cache')
   const endpoints = `--endpoints=${CLIENT_URL}`
-  // A line that starts with a flag runs with the server's V8 flags, which have a cache of their own.
+  // A line that starts with a flag runs with the server's V8 flags, which have their own cache.
   const call = (line) => {
     output(program, [...line.split(' '), endpoints], { cwd })
     output(program, [endpoints, ...line.split(' ')], { cwd })

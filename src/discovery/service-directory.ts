@@ -211,7 +211,7 @@ export class ServiceDirectory {
     else this.#windows.onFull(prefix, taken)
   }
 
-  /** Yields records up to the limits, and adds their keys to `taken`. Returns whether that is all. */
+  /** Yields records up to the limits, and adds their keys to `taken`. Returns false at a limit. */
   *#first(ranges: readonly KeyRange[], taken: Key[] = []): Generator<KeyValue, boolean> {
     for (const { key, modRevision } of this.#inRotation(ranges)) {
       if (taken.length === ENTRIES_MAX || this.#readsLeft <= 0) return false

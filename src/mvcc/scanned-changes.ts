@@ -45,8 +45,8 @@ const KEPT_BYTES_MAX = 256
 const GROWTH_MAX = 8
 
 /**
- * Finds the changes that `pastChanges` would. Returns undefined if that is cheaper: for a small range,
- * and for one that has few of the store's changes.
+ * Finds the changes that `pastChanges` would. Returns undefined if that is cheaper: for a small
+ * range, and for one that has few of the store's changes.
  */
 export async function scannedChanges(
   store: Store,

@@ -89,8 +89,8 @@ class Loader implements CodeCache {
   load(path: string): void {
     const text = this.#read(path)
     const source = text.toString()
-    // V8 checks only the length of the source, so name the entry by its hash. A server and a command
-    // have different flags, and must not replace each other's entries.
+    // V8 checks only the length of the source, so name the entry by its hash. A server and a
+    // command have different flags, and must not replace each other's entries.
     const name = digest(text, process.version, process.arch, `${this.#versionTag}`).toString('hex')
     const kept = this.#kept(name)
     const script = new Script(Module.wrap(source), {
