@@ -9,12 +9,15 @@
 
 import { WaitBackoff } from './wait-backoff.ts'
 
-/** The longest delay, and the longest gap between two writes after which another is expected. */
+/** The longest delay. */
 export const COMMIT_DELAY_MS = 2
 
 export class CommitDelay {
-  #writtenMs = -Infinity
-  /** The time between the last two writes. */
+  #committedMs = -Infinity
+  /**
+   * The time from a commit to the next write, the last time. It is a client's time to respond,
+   * however slow the disks and the network are.
+   */
   #gapMs = Infinity
   readonly #backoff = new WaitBackoff()
 
@@ -22,9 +25,12 @@ export class CommitDelay {
     return this.#gapMs < COMMIT_DELAY_MS && this.#backoff.mayWait
   }
 
+  onCommit(nowMs: number): void {
+    this.#committedMs = nowMs
+  }
+
   onWrite(nowMs: number): void {
-    this.#gapMs = nowMs - this.#writtenMs
-    this.#writtenMs = nowMs
+    this.#gapMs = nowMs - this.#committedMs
     this.#backoff.onWrite()
   }
 

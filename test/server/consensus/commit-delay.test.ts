@@ -2,14 +2,23 @@ import { expect, test } from 'vitest'
 
 import { COMMIT_DELAY_MS, CommitDelay } from '../../../src/server/consensus/commit-delay.ts'
 
+let nowMs = 0
+
 /**
- * Makes writes at this interval, and returns which would be delayed, given the result of each
- * delay.
+ * Makes writes that each follow the last commit after `gapMs`, and take `tookMs`. Returns which
+ * would be delayed, given the result of each delay.
  */
-function waits(delay: CommitDelay, count: number, gapMs: number, isWasted: boolean): number[] {
+function waits(
+  delay: CommitDelay,
+  count: number,
+  gapMs: number,
+  isWasted: boolean,
+  tookMs = 0,
+): number[] {
   const waited: number[] = []
   for (let write = 0; write < count; write++) {
-    delay.onWrite(write * gapMs)
+    delay.onWrite((nowMs += gapMs))
+    delay.onCommit((nowMs += tookMs))
     if (!delay.isLikely) continue
     waited.push(write)
     if (isWasted) delay.onWasted()
@@ -26,6 +35,10 @@ test('delays the commits of frequent writes, from the second write on', () => {
   expect(waits(new CommitDelay(), 5, COMMIT_DELAY_MS / 2, false)).toEqual([1, 2, 3, 4])
 })
 
+test('delays the commits of a client that writes back to back on a slow cluster', () => {
+  expect(waits(new CommitDelay(), 5, COMMIT_DELAY_MS / 2, false, 10)).toEqual([1, 2, 3, 4])
+})
+
 test('backs off after wasted delays, but never stops trying', () => {
   const delay = new CommitDelay()
   expect(waits(delay, 40, 1, true)).toEqual([1, 3, 6, 11, 20, 37])
@@ -37,7 +50,7 @@ test('backs off after wasted delays, but never stops trying', () => {
 test('one useful delay resets the backoff', () => {
   const delay = new CommitDelay()
   waits(delay, 40, 1, true)
-  while (!delay.isLikely) delay.onWrite(0)
+  while (!delay.isLikely) delay.onWrite(nowMs)
   delay.onUseful()
   expect(waits(delay, 7, 1, true)).toEqual([0, 2, 5])
 })
