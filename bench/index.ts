@@ -10,6 +10,7 @@ import { benchControlPlane, controlPlaneTable } from './control-plane/scenario.t
 import { benchEtcdTool } from './etcd-tool/rows.ts'
 import { benchFeatures } from './features/scenario.ts'
 import { featuresTable } from './features/summary.ts'
+import { benchFloor, MINIMAL } from './floor/scenario.ts'
 import { benchCatchUp, catchUpTable } from './lifecycle/catch-up.ts'
 import { benchFailOver, failOverTable } from './lifecycle/fail-over.ts'
 import { allLevelOff, growthTables } from './growth/levels.ts'
@@ -57,6 +58,9 @@ const benchmarks: Readonly<
   },
   async 'etcd-tool'(targets, options) {
     return resultOf(targets, await benchEtcdTool(targets, options))
+  },
+  async floor(targets, options) {
+    return resultOf([...targets, MINIMAL], await benchFloor(targets, options))
   },
   async 'ordinary-day'(targets, options) {
     const samples = await benchOrdinaryDay(targets, options)
@@ -177,6 +181,7 @@ function resultOf(targets: readonly Target[], rows: readonly Row[]): Result {
 const defaults: Readonly<Record<string, readonly string[]>> = {
   all: ['--rounds', '2', '--seconds', '4'],
   'etcd-tool': ['--rounds', '1', '--seconds', '3.5', '--warm-up', '1'],
+  floor: ['--seconds', '4', '--warm-up', '1'],
   'ordinary-day': ['--seconds', '15', '--warm-up', '540', '--value-bytes', '1000', '--rounds', '1'],
   responsive: ['--keys', '200000'],
   lease: ['--keys', '10000'],

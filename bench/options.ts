@@ -91,6 +91,7 @@ npm run bench -- NAME [options]    run one of these:
 
   ordinary-day   a light load on three members with TLS, logins and a backup
   etcd-tool      the rows that etcd's own benchmark tool drives
+  floor          a lone writer and large puts on three members, beside a minimal program in Node
   put            256-byte values to random keys out of 100,000
   range          a linearizable get, a serializable get, and a prefix of 100 keys
   txn            a compare that holds with a put, and a mix of four gets to one put
@@ -133,7 +134,7 @@ npm run bench -- NAME [options]    run one of these:
   --only ROWS            (all) measure only these rows; may be repeated:
                          ${groupNames.slice(0, 7).join(', ')},
                          ${groupNames.slice(7).join(', ')}
-  --rows PATTERN         (etcd-tool, features) measure only the rows whose names match
+  --rows PATTERN         (etcd-tool, floor, features) measure only the rows whose names match
   --seed 1               (features) the seed of the keys and values
   --storm NAMES          (storm) run only these, separated by commas:
                          ${stormNames.slice(0, 6).join(', ')},

@@ -36,7 +36,7 @@ function sizeText(bytes: number): string {
   return bytes >= 1000 ? `${bytes / 1000} kB` : `${bytes} B`
 }
 
-function put(bytes: number, clients: number, aim: number): Load {
+export function put(bytes: number, clients: number, aim: number): Load {
   const words = ['put', KEY_SPACE, `--val-size=${bytes}`]
   return { ...load(`put ${sizeText(bytes)}`, words, clients, aim), writtenBytes: bytes }
 }

@@ -10,7 +10,7 @@ import { bytesField } from '../load-generator/protobuf.ts'
 import type { Options } from '../options.ts'
 import { mediansOf, TIME, type Row } from '../report/row.ts'
 import { ServerCluster } from '../servers/server-cluster.ts'
-import type { Endpoint, Target } from '../servers/server-process.ts'
+import type { Endpoint, Server, Target } from '../servers/server-process.ts'
 import { count, median } from '../report/table.ts'
 import * as loads from './loads.ts'
 import { Measurement, type Sample, WATCH_ROWS } from './measurement.ts'
@@ -70,10 +70,7 @@ async function runSession(
   const contenders: (Contender & { readonly server: ServerCluster })[] = []
   try {
     for (const target of targets) {
-      const server = await ServerCluster.start(target, options)
-      const run: Contender['run'] = (words) =>
-        runTool(tool, server.endpoints, [...trustFlags(target), ...words])
-      contenders.push({ target, server, run })
+      contenders.push(contenderOf(tool, target, await ServerCluster.start(target, options)))
     }
     const measurement = new Measurement(contenders, options)
     await measurement.warmUp()
@@ -82,6 +79,16 @@ async function runSession(
   } finally {
     await Promise.all(contenders.map(({ server }) => server.stop()))
   }
+}
+
+export function contenderOf<Measured extends Server>(
+  tool: string,
+  target: Target,
+  server: Measured,
+): Contender & { readonly server: Measured } {
+  const run: Contender['run'] = (words) =>
+    runTool(tool, server.endpoints, [...trustFlags(target), ...words])
+  return { target, server, run }
 }
 
 const fastDisk: Session = {
