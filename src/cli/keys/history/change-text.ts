@@ -43,10 +43,14 @@ export function pageLines(
   flags: DiffFlags,
 ): string[] {
   const headings = isFirst && changes.length > 0 ? [HEADINGS] : []
+  const timeText = timeFormatter()
   const cells = changes.map((change, at) => {
     const { revision, message } = change
     const showsMessage = message !== '' && revision !== changes[at - 1]?.revision
-    return [...cellsOf(change, flags), ...(showsMessage ? [`# ${nameLine(message)}`] : [])]
+    return [
+      ...cellsOf(change, timeText, flags),
+      ...(showsMessage ? [`# ${nameLine(message)}`] : []),
+    ]
   })
   return aligned([...headings, ...cells], widths).flatMap((row, at) => {
     const change = changes[at - headings.length]
@@ -74,10 +78,24 @@ export function hidesChange({ value, previous }: pb.Change): boolean {
   return differsAfter(old, now, excerptStart(old, now) + SHOWN_LENGTH)
 }
 
-function cellsOf(change: pb.Change, flags: DiffFlags): string[] {
+/** Formats each second once, because a zone's offset takes longer than the rest of a row. */
+function timeFormatter(): (timeMs: number) => string {
+  let last = { second: NaN, text: '' }
+  return (timeMs) => {
+    const second = Math.floor(timeMs / 1000)
+    if (second !== last.second) last = { second, text: localTime(timeMs) }
+    return last.text
+  }
+}
+
+function cellsOf(
+  change: pb.Change,
+  timeText: (timeMs: number) => string,
+  flags: DiffFlags,
+): string[] {
   const { key, revision, origin, timeMs, user } = change
   const isExact = origin === REQUEST || origin === LEASE_EXPIRY
-  const time = timeMs === 0 ? 'unknown' : `${isExact ? '' : 'before '}${localTime(timeMs)}`
+  const time = timeMs === 0 ? 'unknown' : `${isExact ? '' : 'before '}${timeText(timeMs)}`
   const name = user === '' ? '-' : word(user)
   const author = isExact ? name : 'unknown'
   return [time, String(revision), author, word(textOfKey(key)), summaryOf(change, flags)]
