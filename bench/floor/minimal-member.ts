@@ -47,7 +47,7 @@ const state = new ClassicLevel<string, Uint8Array>(join(folder, 'state'), {
 })
 
 /** A direct write needs aligned memory, which only WebAssembly offers. */
-const { Memory } = (globalThis as any).WebAssembly
+const { Memory } = Reflect.get(globalThis, 'WebAssembly')
 const block = new Uint8Array(new Memory({ initial: BLOCK_BYTES / 65_536 }).buffer as ArrayBuffer)
 const { O_CREAT, O_DIRECT, O_DSYNC, O_WRONLY } = constants
 const log = openSync(join(folder, 'log'), O_CREAT | O_WRONLY | O_DIRECT | O_DSYNC)
