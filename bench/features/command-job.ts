@@ -13,7 +13,7 @@ interface Manner {
   readonly exits?: number
   /** The command runs until it is interrupted, which happens once it has printed its result. */
   readonly isEndless?: boolean
-  /** etcd has this command in etcdutl. */
+  /** The command calls no server. If etcd has it, it is in etcdutl. */
   readonly isOffline?: boolean
 }
 

@@ -50,7 +50,7 @@ export const writingCommands = (n: Sizes): Rows => [
   both('txn < txn.txt', 'none', 'SUCCESS'),
   [({ db }) => db.put('/new/key', ''), both('del /new/key', 'none', '1\n')],
   [prepare.fillScratch, both('del /scratch/ --prefix', 'part', `${n.scratch}\n`)],
-  [prepare.changeOneKey, own('revert /flat/ --prefix --rev $REV --yes', 'part', '/flat/k0')],
+  [prepare.changeOneKey, own('revert /flat/ --prefix --rev $REV --yes', 'none', '/flat/k0')],
   [
     prepare.changeOneKey,
     own('diff /flat/ flat.yaml', 'part', ['/flat/k', 1], DIFFERS),
@@ -135,9 +135,9 @@ export const clusterCommands = (n: Sizes): Rows => [
     own('auth apply rights.yaml --yes', 'part', 'tenant0'),
   ],
   [
-    own('context add bench --endpoints $SERVER', 'none', 'bench'),
-    own('context list', 'none', 'bench'),
-    own('context remove bench', 'none', 'bench'),
+    own('context add bench --endpoints $SERVER', 'none', 'bench', OFFLINE),
+    own('context list', 'none', 'bench', OFFLINE),
+    own('context remove bench', 'none', 'bench', OFFLINE),
   ],
   [
     prepare.choosePeerUrl,
