@@ -9,15 +9,12 @@
 
 import { WaitBackoff } from './wait-backoff.ts'
 
-/** The longest delay. */
+/** The longest delay, and the longest gap between two writes after which another is expected. */
 export const COMMIT_DELAY_MS = 2
 
 export class CommitDelay {
-  #committedMs = -Infinity
-  /**
-   * The time from a commit to the next write, the last time. It is a client's time to respond,
-   * however slow the disks and the network are.
-   */
+  #writtenMs = -Infinity
+  /** The time between the last two writes. */
   #gapMs = Infinity
   readonly #backoff = new WaitBackoff()
 
@@ -25,12 +22,9 @@ export class CommitDelay {
     return this.#gapMs < COMMIT_DELAY_MS && this.#backoff.mayWait
   }
 
-  onCommit(nowMs: number): void {
-    this.#committedMs = nowMs
-  }
-
   onWrite(nowMs: number): void {
-    this.#gapMs = nowMs - this.#committedMs
+    this.#gapMs = nowMs - this.#writtenMs
+    this.#writtenMs = nowMs
     this.#backoff.onWrite()
   }
 

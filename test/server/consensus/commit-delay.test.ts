@@ -2,23 +2,14 @@ import { expect, test } from 'vitest'
 
 import { COMMIT_DELAY_MS, CommitDelay } from '../../../src/server/consensus/commit-delay.ts'
 
-let nowMs = 0
-
 /**
- * Makes writes that each follow the last commit after `gapMs`, and take `tookMs`. Returns which
- * would be delayed, given the result of each delay.
+ * Makes writes at this interval, and returns which would be delayed, given the result of each
+ * delay.
  */
-function waits(
-  delay: CommitDelay,
-  count: number,
-  gapMs: number,
-  isWasted: boolean,
-  tookMs = 0,
-): number[] {
+function waits(delay: CommitDelay, count: number, gapMs: number, isWasted: boolean): number[] {
   const waited: number[] = []
   for (let write = 0; write < count; write++) {
-    delay.onWrite((nowMs += gapMs))
-    delay.onCommit((nowMs += tookMs))
+    delay.onWrite(write * gapMs)
     if (!delay.isLikely) continue
     waited.push(write)
     if (isWasted) delay.onWasted()
@@ -35,10 +26,6 @@ test('delays the commits of frequent writes, from the second write on', () => {
   expect(waits(new CommitDelay(), 5, COMMIT_DELAY_MS / 2, false)).toEqual([1, 2, 3, 4])
 })
 
-test('delays the commits of a client that writes back to back on a slow cluster', () => {
-  expect(waits(new CommitDelay(), 5, COMMIT_DELAY_MS / 2, false, 10)).toEqual([1, 2, 3, 4])
-})
-
 test('backs off after wasted delays, but never stops trying', () => {
   const delay = new CommitDelay()
   expect(waits(delay, 40, 1, true)).toEqual([1, 3, 6, 11, 20, 37])
@@ -50,7 +37,7 @@ test('backs off after wasted delays, but never stops trying', () => {
 test('one useful delay resets the backoff', () => {
   const delay = new CommitDelay()
   waits(delay, 40, 1, true)
-  while (!delay.isLikely) delay.onWrite(nowMs)
+  while (!delay.isLikely) delay.onWrite(0)
   delay.onUseful()
   expect(waits(delay, 7, 1, true)).toEqual([0, 2, 5])
 })
