@@ -25,12 +25,7 @@ const SERVER_FLAGS = [
 export async function fillCompileCache(folder, cwd, quick) {
   const program = join(folder, 'bin/quorate')
   const cache = join(folder, 'lib/dist/server/.cache')
-  const endpoints = `--endpoints=${CLIENT_URL}`
-  // A line that starts with a flag runs with the server's V8 flags, which have their own cache.
-  const call = (line) => {
-    output(program, [...line.split(' '), endpoints], { cwd })
-    output(program, [endpoints, ...line.split(' ')], { cwd })
-  }
+  const call = (line) => output(program, [`--endpoints=${CLIENT_URL}`, ...line.split(' ')], { cwd })
   rmSync(cache, { recursive: true, force: true })
   const stdio = ['ignore', 'ignore', 'pipe']
   const server = spawn(program, SERVER_FLAGS, { cwd, env: ENVIRONMENT, stdio })

@@ -9,7 +9,7 @@ const PRESETS = '_QUORATE_PRESETS'
 const NOHUP = '_QUORATE_NOHUP'
 
 /** Resolves with the exit code of a client command, or with undefined if there was none. */
-export async function main(): Promise<number | undefined> {
+export async function main(beforeServer: () => void): Promise<number | undefined> {
   const words = inFlags(process.argv.slice(2))
   const presets = takePresets()
   if (process.env[NOHUP] !== undefined) {
@@ -20,6 +20,7 @@ export async function main(): Promise<number | undefined> {
   if (runsProgram(words)) keepFootprintSmall()
   const exitCode = await runCommand(words)
   if (exitCode !== undefined) return exitCode
+  beforeServer()
   const { runServerCommand } = await import('./server-command.ts')
   await runServerCommand(words, presets)
   return undefined

@@ -24,15 +24,17 @@ async function run(): Promise<void> {
   // threads, and make V8 reject code that was compiled with other sizes.
   setFlagsFromString('--max-old-space-size=0')
   setFlagsFromString('--max-semi-space-size=0')
-  // All functions of a request get hot at once. V8 would keep its compiler's memory, up to 20 MiB,
-  // until it has optimized the last of them. A command goes without the flag, because it makes V8
-  // reject the cached code of Node's own modules.
-  const mayBeServer = !/^[^-]/.test(process.argv[2] ?? '')
-  if (major === 24 && mayBeServer) setFlagsFromString('--no-maglev-destroy-on-background')
   const { loadCompiled } = await import('./runtime/compiled-code.ts')
   const cache = loadCompiled(new URL('./command.js', import.meta.url))
   const { main } = await import('./command.ts')
-  const exitCode = await main()
+  const exitCode = await main(() => {
+    // All functions of a request get hot at once. V8 would keep its compiler's memory, up to 20
+    // MiB, until it has optimized the last of them. A command goes without the flag, because it
+    // makes V8 reject the cached code of Node's own modules.
+    if (major !== 24) return
+    setFlagsFromString('--no-maglev-destroy-on-background')
+    cache?.onFlagsChanged()
+  })
   if (exitCode === undefined) return
   process.exitCode = exitCode
   cache?.saveAfterCommand()

@@ -56,6 +56,8 @@ interface CachedCode {
 export interface CodeCache {
   /** Adds the functions that a command has called, unless an earlier command did. */
   saveAfterCommand(): void
+  /** Caches later files for V8's new flags. The files so far can no longer be saved. */
+  onFlagsChanged(): void
 }
 
 /** Loads the module at `url` using the code cache, and fills the cache if it is empty. */
@@ -77,7 +79,7 @@ class Loader implements CodeCache {
   #room: WeakRef<Buffer> | undefined
   readonly #scripts: LoadedScript[] = []
   /** Changes with V8's flags (memory/sampler.ts). The next start would reject such code. */
-  readonly #versionTag = cachedDataVersionTag()
+  #versionTag = cachedDataVersionTag()
 
   /** `folder` holds the cache. */
   constructor(folder: string) {
@@ -112,6 +114,11 @@ class Loader implements CodeCache {
 
   saveAfterCommand(): void {
     this.#save(USES.command)
+  }
+
+  onFlagsChanged(): void {
+    this.#scripts.length = 0
+    this.#versionTag = cachedDataVersionTag()
   }
 
   #save(use: number): void {

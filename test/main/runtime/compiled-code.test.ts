@@ -127,3 +127,15 @@ test('programs with different V8 flags keep an entry each', () => {
   setFlagsFromString('--heap-growing-percent=0')
   expect(kept()).toHaveLength(2)
 })
+
+test('a program that announces a change of flags caches the files that it loads afterwards', () => {
+  writeFileSync(join(folder, 'first.js'), `exports.later = () => require('./third.js')`)
+  const path = join(folder, 'first.js')
+  const cache = loadCompiled(pathToFileURL(path))
+  setFlagsFromString('--heap-growing-percent=300')
+  cache?.onFlagsChanged()
+  createRequire(path)(path).later()
+  vi.runAllTimers()
+  setFlagsFromString('--heap-growing-percent=0')
+  expect(kept()).toHaveLength(1)
+})
