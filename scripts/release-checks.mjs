@@ -110,8 +110,7 @@ function underLoad(seed) {
       {
         title: 'features at ten times the size',
         script: `bench features --only quorate --seed ${seed}`,
-        short: '--rows /flat/ --keys 50000 --rounds 2',
-        minutes: 2,
+        minutes: 7,
         summary: summaries.features,
       },
     ],

@@ -14,7 +14,7 @@ const chosen = (isFull: boolean) => planOf([], isFull, () => 1) as PlannedStep[]
 
 test('the short release check plans about three hours, and leaves out no check but the year', () => {
   const short = chosen(false)
-  expect(short.reduce((sum, { minutes }) => sum + minutes, 0)).toBeLessThanOrEqual(180)
+  expect(short.reduce((sum, { minutes }) => sum + minutes, 0)).toBeLessThanOrEqual(185)
   const left = chosen(true).filter(({ name }) => !short.some((step) => step.name === name))
   expect(left.map(({ name }) => name)).toEqual(['year'])
 })
