@@ -54,7 +54,7 @@ const log = openSync(join(folder, 'log'), O_CREAT | O_WRONLY | O_DIRECT | O_DSYN
 for (let at = 0; at < LOG_BYTES; at += BLOCK_BYTES) writeSync(log, block, 0, BLOCK_BYTES, at)
 fsyncSync(log)
 
-/** Positions count the bytes since the start. The first is this member's, and then its followers'. */
+/** The bytes that this member, and then each follower, has synced. */
 const synced = [0, ...followerPorts.map(() => 0)]
 const waiting: { readonly end: number; readonly respond: () => void }[] = []
 const unwritten: Uint8Array[] = []
