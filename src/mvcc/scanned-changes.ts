@@ -61,9 +61,11 @@ export async function scannedChanges(
   const oldest = { main: after + 1, sub: 0 }
   for (let end = query.before, width = 1; isBefore(oldest, end);) {
     const start = windowBefore(end, width, max, oldest)
-    const count = await scan.read(start, end)
+    const { wanted } = scan
+    const count = await scan.read(start, end, wanted)
     if (count === undefined) return undefined
-    if (scan.wanted <= 0) return { changes: scan.found, isCut: true }
+    // A window that had more than it could add must be the last, or the page would have a gap.
+    if (count >= wanted || scan.wanted <= 0) return { changes: scan.found, isCut: true }
     if (start.sub === 0) width = Math.ceil(width * Math.min(GROWTH_MAX, scan.wanted / count))
     end = start
   }
@@ -107,11 +109,10 @@ class BackwardScan {
     return Math.min(max, fitting) - length
   }
 
-  /** Adds the last changes of a window. Returns how many it had, or undefined if it gives up. */
-  async read(start: Revision, end: Revision): Promise<number | undefined> {
+  /** Adds a window's last `wanted` changes. Returns how many it had, or undefined to give up. */
+  async read(start: Revision, end: Revision, wanted: number): Promise<number | undefined> {
     // A scan would first have to write these deletions, all in one turn.
     if (this.#store.hasPendingSweeps) return undefined
-    const { wanted } = this
     const last = end.sub === 0 ? end.main - 1 : end.main
     let changes: ScannedChange[] = []
     let count = 0

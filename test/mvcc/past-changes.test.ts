@@ -9,7 +9,10 @@ import { MemoryBackend } from '../support/storage/memory-backend.ts'
 
 const NO_VALUE = new Uint8Array(0)
 const key = fc.nat(200).map((n) => keyFromText(String(n).padStart(3, '0')))
-const txn = fc.array(fc.record({ key, isDeletion: fc.boolean() }), { maxLength: 5 })
+const txn = fc.array(
+  fc.record({ key, isDeletion: fc.boolean(), bytes: fc.constantFrom(0, 0, 0, 0, 50) }),
+  { maxLength: 5 },
+)
 
 const noPause = (): Promise<void> => Promise.resolve()
 
@@ -18,7 +21,7 @@ type Pager = (store: Store, query: ChangeQuery) => Promise<readonly PastChange[]
 const PAGERS: Record<string, Pager> = {
   'the index': (store, query) => pastChanges(store.index, query, noPause),
   'a scan': async (store, query) => {
-    const page = await scannedChanges(store, { ...query, maxBytes: 80 }, noPause, 0)
+    const page = await scannedChanges(store, { ...query, maxBytes: 150 }, noPause, 0)
     if (page!.changes.length === query.max) expect(page!.isCut).toBe(true)
     return page!.changes.map(({ record: _record, ...change }) => change)
   },
@@ -51,13 +54,13 @@ test.each(Object.keys(PAGERS))(
   async (name) => {
     const txns = fc.array(txn, { maxLength: 200, size: 'max' })
     const bounds = fc.record({ start: key, end: key, after: fc.nat(60), compacted: fc.nat(80) })
-    const law = fc.asyncProperty(txns, bounds, fc.nat(9), async (list, limits, size) => {
+    const law = fc.asyncProperty(txns, bounds, fc.nat(30), async (list, limits, size) => {
       const store = new Store(new MemoryBackend())
       for (const changes of list) {
         const write = store.beginWrite()
         for (const change of changes) {
           if (change.isDeletion) write.deleteRange({ type: 'point', key: change.key })
-          else write.put(change.key, NO_VALUE, 0n)
+          else write.put(change.key, new Uint8Array(change.bytes), 0n)
         }
         write.end()
       }
@@ -71,7 +74,7 @@ test.each(Object.keys(PAGERS))(
         .filter((change) => change.main > after && rangeContains(range, change.key))
       expect(await allPages(store, query, PAGERS[name]!)).toEqual(expected)
     })
-    await fc.assert(law, { numRuns: 40 })
+    await fc.assert(law, { numRuns: 100 })
   },
 )
 
