@@ -17,7 +17,7 @@ export interface FeatureRow {
 export function featuresTable(rows: readonly FeatureRow[], { keys, seed }: Options): string {
   const labels = [...new Set(rows.flatMap(({ others }) => Object.keys(others)))]
   const head = [
-    ...['', 'reach', 'usual CPU', 'large CPU', 'crowded CPU', 'time', 'peak MiB'],
+    ...['job', 'reach', 'usual CPU', 'large CPU', 'crowded CPU', 'time', 'peak MiB'],
     ...labels.flatMap((label) => [`CPU ÷ ${label}`, 'time ÷']),
     'verdict',
   ]
@@ -36,6 +36,7 @@ export function featuresTable(rows: readonly FeatureRow[], { keys, seed }: Optio
   return [
     `Seed ${seed}. The usual size has ${count(keys / 10)} short keys, and the large one ${count(keys)}.`,
     'Times are in ms, and pairs are client + server. The columns from "time" on are for the large size.',
+    'The crowded store has the usual data among other keys. The reach is the data that a job may grow with.',
     '',
     table(head, lines, { names: 2 }),
     '',
