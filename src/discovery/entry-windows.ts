@@ -1,7 +1,7 @@
 /**
- * Chooses which entries answer for a name that has more than one answer takes. Its window moves on
- * once a second, and wraps around. It moves by a random part of its length, so that a client which
- * asks at a fixed rate cannot keep missing the same entries.
+ * Chooses a window of a name's entries when they do not all fit in one answer. The window moves on
+ * once a second, and wraps around. Each step is a random part of the window's length, so that a
+ * client which asks at a fixed rate cannot keep missing the same entries.
  */
 
 import type { Key } from '../base/key.ts'

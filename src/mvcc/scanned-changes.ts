@@ -41,7 +41,9 @@ const KEYS_PER_RECORD = 8
 const RECORD_BYTES = 4096
 /** A scan may read this many records before it has to find anything. */
 const FREE_RECORDS = 1000
+/** A change keeps a record up to this size, which saves a second read. */
 const KEPT_BYTES_MAX = 256
+/** A window is at most this many times as wide as the one before. */
 const GROWTH_MAX = 8
 
 /**

@@ -1,9 +1,8 @@
 /**
  * Measures every stored version below a prefix, up to the revision at which the walk began, ordered
- * by key and then by age. The index has no sizes, so the walk reads each record whose size is
- * not known. It skips the
- * versions that a compaction removes before it gets to them, so a caller that needs every key pins
- * that revision.
+ * by key and then by age. The index has no sizes, so the walk reads each record whose size is not
+ * known. The walk skips the versions that a compaction removes ahead of it, so a caller that needs
+ * every key pins that revision.
  */
 
 import { endOfPrefix } from '../base/key-range.ts'
