@@ -107,7 +107,7 @@ export class CallState {
     for (const listener of listeners) this.#guard(listener)
   }
 
-  /** Throws a StatusError when the bytes are malformed. */
+  /** Throws a StatusError if the bytes are malformed, or the codec refuses them. */
   decode(bytes: Uint8Array): unknown {
     const { path, kind } = this.method
     this.#options.observer?.onReceived(path, kind, bytes.length)
@@ -117,6 +117,7 @@ export class CallState {
     try {
       return this.method.codec.decode(bytes)
     } catch (error) {
+      if (error instanceof StatusError) throw error
       throw new StatusError(
         STATUS.INTERNAL,
         `grpc: error unmarshalling request: ${reasonOf(error)}`,

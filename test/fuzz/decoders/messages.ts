@@ -17,6 +17,8 @@ import { differenceOf } from './protobuf-reference.ts'
 
 const SEED_COUNT = 40
 const FULL_INPUTS = 1_000_000
+/** An input of 4 KiB holds up to 2,048 nested messages, and the laws decode it three times. */
+const NESTED_BYTES = 2048 * 1024
 /** protobufjs is slow, so it checks only about one in this many accepted inputs. */
 const COMPARED_ONE_IN = 8
 
@@ -53,6 +55,7 @@ function messageDecoder(group: string, codec: MessageCodec): Decoder {
     seeds: [...seedsOf(codec.type), ...bombsOf(codec.type)],
     inputs: FULL_INPUTS,
     form: 'protobuf',
+    freeBytes: NESTED_BYTES,
     run: (bytes) => checkCodec(codec, bytes),
   }
 }

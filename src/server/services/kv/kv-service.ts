@@ -11,6 +11,7 @@ import {
   type PutRequest,
   type PutResponseInput,
   type RangeRequest,
+  readTxnRequest,
   type TxnRequest,
   type TxnResponseInput,
 } from '../../../codec/generated/etcdserverpb.ts'
@@ -42,6 +43,7 @@ import type { CheckedWrite } from './key-writes.ts'
 import type { QuotaGuard } from '../usage/quota-guard.ts'
 import type { SchemaGuard } from '../settings/schema-guard.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
+import { withinOps } from '../message-budget.ts'
 import type { SpaceGuard } from '../space-guard.ts'
 import { isReadOnly } from '../../reads/read-txn.ts'
 import { type Caller, mustRespond } from '../../caller.ts'
@@ -83,7 +85,8 @@ export class KvService {
   }
 
   methods(): ServiceMethod[] {
-    const { range, rangeStream, put, deleteRange, txn, compact } = Rpc
+    const { range, rangeStream, put, deleteRange, compact } = Rpc
+    const txn = withinOps(Rpc.txn, readTxnRequest, this.#options.maxTxnOps)
     return [
       read(inParts(range), (request, call) => this.#startRange(request, call)),
       serverStream(rangeStream, (request, stream, call) => {

@@ -20,6 +20,7 @@ import type { SlicedReads } from '../../reads/sliced-reads.ts'
 import { etcdError } from '../../errors.ts'
 import { delay } from '../../turn.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
+import { withinOps } from '../message-budget.ts'
 import { unary, type ServiceMethod } from '../rpc.ts'
 import type { SpaceGuard } from '../space-guard.ts'
 import type { QuotaTable } from '../usage/quota-table.ts'
@@ -56,7 +57,8 @@ export class SettingsService {
   }
 
   methods(): ServiceMethod[] {
-    const { check, awaitSchemas, schemas, watchers } = pb.SettingsService
+    const { awaitSchemas, schemas, watchers } = pb.SettingsService
+    const check = withinOps(pb.SettingsService.check, pb.readCheckRequest, VALUES_MAX)
     return [
       unary(check, ({ values, pattern }, call) => this.check(values, call, keyFromBytes(pattern))),
       unary(awaitSchemas, (_request, call) => this.awaitMembers(call)),

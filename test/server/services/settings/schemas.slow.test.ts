@@ -107,7 +107,8 @@ test('a check takes at most 2,000 values', async () => {
   const check = (length: number): Promise<unknown> =>
     client.service(SettingsService).check({ values: Array(length).fill({ key: 'a' }) })
   await expect(check(2000)).resolves.toMatchObject({ problems: [] })
-  await expect(check(2001)).rejects.toThrow('too many operations')
+  for (const length of [2001, 100_000])
+    await expect(check(length)).rejects.toThrow(/^etcdserver: too many operations/)
 })
 
 test('a check that takes exponential time fails alone, and the member goes on serving', async () => {
