@@ -157,10 +157,16 @@ class BackupJobs {
     return this.#absence.observe(view.wallMs(), hasLeader) || this.#isStarting
   }
 
-  /** A restored cluster serves only once it is known that the old one has stopped writing. */
+  /**
+   * A restored cluster serves only once it is known that the old one has stopped writing. Any
+   * cluster that has owned no repository yet may be such a one, so it also awaits a slow check.
+   */
   #holdsStart(waitedMs: number): boolean {
-    if (this.#state === undefined) return waitedMs < CHECK_WAIT_MS
-    const isTakingOver = this.#state.kind === 'pending' && this.#state.isTakeover
+    const state = this.#state
+    const { list } = this.#parts.server.view.applier.repositories
+    const hasOwnedOne = list.some(({ number }) => number > 0)
+    if (state === undefined) return waitedMs < (hasOwnedOne ? CHECK_WAIT_MS : TAKEOVER_WAIT_MS)
+    const isTakingOver = state.kind === 'pending' && state.isTakeover
     return isTakingOver && !this.#isDecided() && waitedMs < TAKEOVER_WAIT_MS
   }
 

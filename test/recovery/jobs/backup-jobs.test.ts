@@ -32,14 +32,14 @@ function leaderJob() {
     reportBackupWith: (given: () => BackupReport) => (seen.report = given),
     observeLeading: (given: () => void) => (seen.onLeading = given),
   }
-  const [job] = backupJobs({
+  const [job, check] = backupJobs({
     server,
     settingsAmong: () => ({}),
     settings: { location: 'place' },
     logger: { warn: () => undefined },
     start: () => ({ calls, ended: new Promise(() => undefined) }),
   } as unknown as MemberJobParts)
-  return { job: job!, server, seen, crash: (error: Error) => crash(error) }
+  return { job: job!, check: check!, server, seen, crash: (error: Error) => crash(error) }
 }
 
 async function restorableBackup() {
@@ -79,4 +79,15 @@ test('a follower that leads for a moment while it stops becomes the writer', () 
   expect(job.isDue()).toBe(false)
   seen.onLeading()
   expect(job.isDue()).toBe(true)
+})
+
+test('a cluster that has owned no repository awaits a slow first check for a minute', () => {
+  const { check } = leaderJob()
+  expect([59_000, 60_000].map((ms) => check.holdsStart?.(ms))).toEqual([true, false])
+})
+
+test('a repository that hangs delays the start of its owner by five seconds', () => {
+  const { check, server } = leaderJob()
+  Object.assign(server.view.applier.repositories, { list: [{ number: 1 }] })
+  expect([4000, 5000].map((ms) => check.holdsStart?.(ms))).toEqual([true, false])
 })
