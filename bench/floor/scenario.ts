@@ -6,6 +6,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { missingSettings, withYoungGeneration } from '../../src/main/runtime/memory-settings.ts'
+import { TIGHT_BYTES } from '../../src/memory/budget.ts'
 import { Child } from '../../test/support/processes/child-process.ts'
 import { put, type Load } from '../etcd-tool/loads.ts'
 import { Measurement, type Sample } from '../etcd-tool/measurement.ts'
@@ -21,12 +23,11 @@ import type { MinimalPlan } from './minimal-member.ts'
 const ENTRY = fileURLToPath(new URL('./minimal-member.js', import.meta.url))
 export const MINIMAL: Target = { label: 'minimal', kind: 'quorate', command: [], entry: ENTRY }
 
+const TIGHT_BUDGET = { totalBytes: TIGHT_BYTES, keyBytes: 0 }
 /** A member with 512 MiB gives itself these settings. */
 const TIGHT_SETTINGS = {
-  MALLOC_ARENA_MAX: '1',
-  MALLOC_MMAP_THRESHOLD_: '65536',
-  MALLOC_TRIM_THRESHOLD_: '131072',
-  NODE_OPTIONS: '--max-semi-space-size=7',
+  ...missingSettings({}, {}, [], TIGHT_BUDGET, Infinity),
+  ...withYoungGeneration({}, [], TIGHT_BUDGET),
 }
 
 type Stop = () => unknown
