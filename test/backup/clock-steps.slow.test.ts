@@ -7,6 +7,7 @@ import { saved } from '../recovery/own-backup.ts'
 import { readyToServe } from '../support/processes/cluster.ts'
 import { preloading } from '../support/processes/preload.ts'
 import { TestBed } from '../support/processes/test-bed.ts'
+import { until } from '../support/until.ts'
 
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
@@ -44,6 +45,9 @@ test('no command takes a write under a slow clock for an early one', async (test
   await write('misdated')
   setClock(0)
   await write('last')
+  const lastMs = Date.now()
+  await until('a later time', () => Date.now() > lastMs)
+  await write('later')
 
   const backup = ['key', '--from', repository]
   const live = ['key', '--endpoints', member.endpoint]
@@ -51,7 +55,9 @@ test('no command takes a write under a slow clock for an early one', async (test
   for (const source of [backup, live]) {
     for (const time of ['2h', '30m'])
       expect.soft(await run('get', ...source, '--at', time)).toMatch(refusal)
-    expect.soft(await run('get', ...source, '--at', new Date().toISOString())).toContain('\nlast\n')
+    expect
+      .soft(await run('get', ...source, '--at', new Date(lastMs).toISOString()))
+      .toContain('\nlast\n')
     expect.soft(await run('history', ...source, '--since', '2h')).toContain('bad → misdated')
   }
   expect.soft(await run('restore', repository, '--at', '2h', '--dry-run')).toMatch(refusal)

@@ -38,34 +38,25 @@ test("get and history print the cluster's own answers from the backup that it ke
   }
 })
 
-test('revert refuses a backup that ends before writes which its cluster had at that time', async () => {
-  const folder = await temporaryDirectory()
-  const [source, other] = [await startSource(), await startSource({ name: 'other' })]
+test('get and revert refuse a time after the end of a backup, but "now" means its end', async () => {
+  const [source, folder] = [await startSource(), await temporaryDirectory()]
   const recording = await Recording.start(source, folder)
   await recording.stored(await source.put('k', 'saved'))
   await recording.stop()
-  const putAfterNow = async (value: string): Promise<string> => {
-    const timeMs = Date.now() + 1
-    await until('a later time', () => Date.now() > timeMs)
-    await source.put('k', value)
-    return new Date(timeMs).toISOString()
+  await source.put('k', 'unsaved')
+  const timeMs = Date.now() + 1
+  await until('a later time', () => Date.now() > timeMs)
+  const revert = ['revert', '--yes', '--endpoints', source.endpoints.join()]
+  for (const command of [['get'], revert]) {
+    const at = new Date(timeMs).toISOString()
+    expect(await quorate(...command, 'k', '--from', folder, '--at', at)).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/later writes may be missing; .* --rev 2\n/),
+    })
   }
-  const [whileSaved, whileUnsaved] = [await putAfterNow('unsaved'), await putAfterNow('last')]
-  const revert = ({ endpoints }: Source, at: string) =>
-    quorate('revert', 'k', '--from', folder, '--at', at, '--yes', '--endpoints', endpoints.join())
-
-  expect(await revert(source, whileUnsaved)).toMatchObject({
-    code: 1,
-    stderr: expect.stringMatching(/lacks later writes of this cluster; .* --rev 2 /),
-  })
-  expect(await source.contents()).toEqual(['k=last'])
-  for (const [target, at] of [
-    [source, whileSaved],
-    [other, whileUnsaved],
-  ] as const) {
-    expect(await revert(target, at)).toMatchObject({ code: 0 })
-    expect(await target.contents()).toEqual(['k=saved'])
-  }
+  expect(await source.contents()).toEqual(['k=unsaved'])
+  expect(await quorate(...revert, 'k', '--from', folder, '--at', 'now')).toMatchObject({ code: 0 })
+  expect(await source.contents()).toEqual(['k=saved'])
 })
 
 test('history shows upper bounds for the times that a separate backup has recorded', async () => {

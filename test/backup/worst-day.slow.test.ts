@@ -112,7 +112,7 @@ describe('after the server has come back empty', () => {
     ).says(/^saved/)
     await pruned(store)
     expect.soft(await restored(folder)).toMatch(CHOICES)
-    expect(await restored(folder, '--at', friday)).toMatch(/a gap .* --history 1 --rev 3/)
+    expect(await restored(folder, '--at', friday)).toMatch(/may be missing; .* --history 1 --rev 3/)
     expect(await restored(folder, '--history', '1')).toBe('revision 3 with 2 keys')
     expect((await quorate('backup', folder, '--list')).stderr).toContain(
       'timeline 2: the source went back or lost its data',
@@ -177,7 +177,7 @@ describe('after the server has come back empty', () => {
     await next.stop()
     const [old, recent] = [
       await restoreMember(folder, 1, '--history', '1'),
-      await restoreMember(folder, 2, '--at', 'now'),
+      await restoreMember(folder, 2, '--history', '2'),
     ]
     expect([old.stdout, recent.stdout]).toEqual(
       Array(2).fill(expect.stringMatching(/^restored revision 3 /)),

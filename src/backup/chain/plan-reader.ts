@@ -74,12 +74,12 @@ export async function readPlan(
     const state = await readPoint(store, { ...plan.until, bases, chain }, sink)
     const { revision, completeMs } = state
     const { askedMs = -Infinity } = plan.until
-    if (completeMs < askedMs && !plan.warnings.some(({ kind }) => kind === 'stale'))
+    if (completeMs < askedMs)
       throw new Error(uncertaintyText(catalog, askedMs, { timeline: plan.timeline, revision }))
     // The state is known to have lasted until an outage began, unless it was written during it.
     const outage = plan.warnings.find((warning) => warning.kind === 'outage')
     const revisionMs = Math.max(state.revisionMs, outage?.sinceMs ?? 0)
-    for (const warning of plan.warnings) sink.warn?.(warningText(warning, completeMs))
+    for (const warning of plan.warnings) sink.warn?.(warningText(warning))
     return { ...state, revisionMs }
   } catch (error) {
     if (!(error instanceof ChainDamage)) throw error

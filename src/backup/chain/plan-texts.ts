@@ -44,10 +44,11 @@ export function refusalText(
         `a clock was set back, so the state at ${timeText(refusal.targetMs)} is uncertain; use --rev, or add ` +
         `--history ${refusal.before} to trust the clock before that, or --history ${refusal.after} to trust it afterwards`
       )
-    case 'gap': {
-      const between = `from ${timeText(refusal.fromMs)} to ${timeText(refusal.toMs)}`
-      return `it has a gap ${between}; ${adviceText(catalog, refusal.before)}`
-    }
+    case 'unsaved':
+      return (
+        `its last state before ${timeText(refusal.targetMs)} is that of ${timeText(refusal.stateMs)}, ` +
+        `and later writes may be missing; ${adviceText(catalog, refusal.before)}`
+      )
     case 'broken':
       return `${obstacleText(refusal.obstacle)}; ${adviceText(catalog, refusal.obstacle.before)}`
     default:
@@ -55,13 +56,8 @@ export function refusalText(
   }
 }
 
-/** The state that was read has every write up to `completeMs`. */
-export function warningText(warning: PlanWarning, completeMs: number): string {
+export function warningText(warning: PlanWarning): string {
   switch (warning.kind) {
-    case 'stale': {
-      const state = timeText(Math.min(warning.stateMs, completeMs))
-      return `later writes may be missing: the last saved state before ${timeText(warning.targetMs)} is that of ${state}`
-    }
     case 'outage':
       return `the backup was interrupted at that time: the keys are exact, but the users and leases are those of ${timeText(warning.sinceMs)}`
     case 'later-snapshot':

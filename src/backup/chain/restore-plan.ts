@@ -30,7 +30,7 @@ export interface BackupTarget extends Target {
 }
 
 export interface ReadEnd extends Target {
-  /** The time that the user asked for. The backup may end earlier, at `timeMs`. */
+  /** Set if the user has asked for this time, so that the log must prove its state. */
   readonly askedMs?: number | undefined
 }
 
@@ -62,8 +62,6 @@ export interface RestorePlan extends ChainId {
 
 /** Says why the state may not be the one that the user expects. */
 export type PlanWarning =
-  /** The backup ends before the target, or has only an earlier snapshot. */
-  | { readonly kind: 'stale'; readonly targetMs: number; readonly stateMs: number }
   /** The backup had no contact to the source between `sinceMs` and the target. */
   | { readonly kind: 'outage'; readonly sinceMs: number }
   /**
@@ -104,11 +102,12 @@ export type Refusal =
     }
   | ({ readonly kind: 'clock-step'; readonly targetMs: number } & ClockStep)
   | { readonly kind: 'too-early'; readonly targetMs: number; readonly firstMs: number }
+  /** The time lies in a gap, between two snapshots, or after the backup's end. */
   | {
-      readonly kind: 'gap'
-      readonly fromMs: number
-      readonly toMs: number
-      readonly before: SavedRevision
+      readonly kind: 'unsaved'
+      readonly targetMs: number
+      readonly stateMs: number
+      readonly before: SavedRevision | undefined
     }
   | BrokenPlan
 

@@ -27,7 +27,6 @@ import type {
 import {
   endOf,
   hasKnownRevision,
-  gapsOf,
   outagesOf,
   type Snapshot,
   type RestorableRange,
@@ -261,13 +260,11 @@ function planTime(
   const plain = started.findLast(({ kind }) => kind === 'plain')
 
   if (plain !== undefined && plain.to.timeMs > (range?.to.timeMs ?? 0)) {
-    const stateMs = plain.to.timeMs
-    return planInRange(timelines, plain, {
-      until: {},
-      revision: plain.from.revision,
-      timeMs: stateMs,
-      warnings: [{ kind: 'stale', targetMs, stateMs }],
-    })
+    // A plain snapshot is chosen by the time that `backup --list` prints, which is rounded up.
+    const { revision, timeMs } = plain.to
+    return targetMs <= Math.ceil(timeMs / 1000) * 1000
+      ? planInRange(timelines, plain, { until: {}, revision, timeMs, warnings: [] })
+      : unsaved(timelines, plain, targetMs)
   }
   if (range === undefined) {
     const firstMs = Math.min(...ranges.map(({ from }) => from.timeMs))
@@ -278,7 +275,7 @@ function planTime(
   // Only the log proves a time: a snapshot's name has the end of its download.
   return isWithin && isBeyond(range.extent, range.from)
     ? planTimeWithin(timelines, range, targetMs)
-    : planAfter(timelines, range, targetMs)
+    : unsaved(timelines, range, targetMs)
 }
 
 function planTimeWithin(
@@ -298,25 +295,14 @@ function planTimeWithin(
   })
 }
 
-/** A time after a range gets the range's end, unless revisions in between are lost. */
-function planAfter(
+/** Refuses a time after a range, because the range's last state may lack writes from before it. */
+function unsaved(
   timelines: readonly Timeline[],
   range: RestorableRange,
   targetMs: number,
-): RestorePlan | Refusal {
-  const stateMs = range.to.timeMs
-  const gap = gapsOf(rangesIn(timelines)).find(({ from }) => from === range.to)
-  // `backup --list` rounds times to seconds, and each time that it prints must work.
-  if (gap !== undefined && Math.floor(targetMs / 1000) > Math.ceil(stateMs / 1000)) {
-    const before = lastRevisionOf(timelines, range)
-    return { kind: 'gap', fromMs: gap.from.timeMs, toMs: gap.to.timeMs, before }
-  }
-  return planInRange(timelines, range, {
-    until: { timeMs: stateMs, askedMs: targetMs },
-    revision: range.from.revision,
-    timeMs: stateMs,
-    warnings: [{ kind: 'stale', targetMs, stateMs }],
-  })
+): Refusal {
+  const before = hasKnownRevision(range) ? lastRevisionOf(timelines, range) : undefined
+  return { kind: 'unsaved', targetMs, stateMs: range.to.timeMs, before }
 }
 
 /** The fields of a plan that describe its state, as opposed to its files. */

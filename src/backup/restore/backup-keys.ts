@@ -11,11 +11,9 @@ import type { AddHistory, EtcdState } from '../../server/etcd-files/etcd-state.t
 import { nextTurn } from '../../server/turn.ts'
 import { kindOfBackup, MISSING, withSnapshotAt } from '../stores/backup-location.ts'
 import type { StoreOptions } from '../stores/backup-store.ts'
-import { rangesOfCluster } from '../chain/catalog.ts'
 import { clockStepAround } from '../chain/clock-steps.ts'
 import { choosePoint, type ChosenPoint } from '../chain/point-choice.ts'
 import { readSnapshot, type PointSink } from '../chain/point-reader.ts'
-import type { Position } from '../chain/position.ts'
 import type { BackupTarget } from '../chain/restore-plan.ts'
 import type { StampRun } from '../ports.ts'
 import { openBackupStore } from '../stores/store-opening.ts'
@@ -28,13 +26,6 @@ export interface BackupKeys {
   readonly revision: number
   /** Encoded `mvccpb.KeyValue` messages, sorted by key. */
   readonly records: readonly Uint8Array[]
-  /** Set if the time lies after the end of a continuous backup, whose last state these keys are. */
-  readonly end: BackupEnd | undefined
-}
-
-/** The backup has every write of the cluster up to this position. */
-export interface BackupEnd extends Position {
-  readonly clusterId: string
 }
 
 export interface ChangesOptions extends BackupKeysOptions {
@@ -58,9 +49,9 @@ export async function readBackupKeys(
     // Copy the record, because a view would keep a megabyte of the file in memory.
     else live.set(key, Buffer.from(record))
   })
-  const { revision, end } = await readState(location, options, { ...options, add })
+  const { revision } = await readState(location, options, { ...options, add })
   const sorted = [...live].sort(([a], [b]) => (a < b ? -1 : 1))
-  return { revision, records: sorted.map(([, record]) => record), end }
+  return { revision, records: sorted.map(([, record]) => record) }
 }
 
 /** Returns the changes that lead to the newest state without a break, newest first. */
@@ -155,24 +146,16 @@ async function readState(
   options: BackupKeysOptions,
   sink: PointSink,
   isFromStart = false,
-): Promise<EtcdState & { readonly point?: ChosenPoint; readonly end?: BackupEnd }> {
+): Promise<EtcdState & { readonly point?: ChosenPoint }> {
   try {
     const kind = await kindOfBackup(location)
     if (kind === 'missing') throw new Error(MISSING)
     if (kind === 'file') return await readFile(location, options, sink)
     const point = await choosePoint(await openBackupStore(location, options), options)
-    const state = await point.read(sink, isFromStart)
-    const end = { clusterId: point.clusterId, revision: state.revision, timeMs: state.completeMs }
-    return isAfterEnd(point, options) ? { ...state, point, end } : { ...state, point }
+    return { ...(await point.read(sink, isFromStart)), point }
   } catch (error) {
     throw new Error(`cannot read ${location}: ${reasonOf(error)}`, { cause: error })
   }
-}
-
-function isAfterEnd({ catalog, plan }: ChosenPoint, { timeMs = 0 }: BackupTarget): boolean {
-  const isStale = plan.warnings.some(({ kind }) => kind === 'stale')
-  const isLast = rangesOfCluster(catalog, plan.clusterId).every(({ from }) => from.timeMs <= timeMs)
-  return plan.log !== undefined && isStale && isLast
 }
 
 async function readFile(

@@ -20,7 +20,6 @@ import { usersEntry } from '../chain/ledger.ts'
 import { DamagedPlan } from '../chain/plan-reader.ts'
 import { choosePoint, type ChosenPoint } from '../chain/point-choice.ts'
 import type { PointSink, PointState } from '../chain/point-reader.ts'
-import { timeText } from '../chain/position.ts'
 import type { BackupTarget } from '../chain/restore-plan.ts'
 import { latestNote, membersSince, readNotes, type MemberNote } from '../ownership/member-notes.ts'
 import { readMove } from '../ownership/move-note.ts'
@@ -184,15 +183,12 @@ async function chooseRestorePoint(
   const { owner } = ownershipOf(record, catalog.names)
   const { notes = [] } = (await readNotes(store, catalog.names).catch(unlessChosen)) ?? {}
   const point = await choosePoint(store, options, catalog)
-  refuseGap(point)
   const highestElsewhere = unattended?.highestRevision
   const ageMs = options.wallMs && options.wallMs - endMsOf(catalog)
   const evidence = { catalog, memberNotes: notes, highestElsewhere, ageMs }
   const successor = owner?.formerOwners.includes(point.clusterId) ? owner.owner : undefined
   const { elsewhere } = membersSince(notes, point.clusterId, successor)
-  const { timeline, revision, timeMs = Infinity } = options
-  const wantsNewest = (timeline ?? revision) === undefined && timeMs > endMsOf(catalog)
-  const move = wantsNewest ? await readMove(store, catalog) : undefined
+  const move = hasTarget(options) ? undefined : await readMove(store, catalog)
   if (!isChosen && elsewhere.length > 0) {
     throw new Error(
       `it may be stale, because only the leader writes the backup, and ${elsewhere.join(', ')} did not ` +
@@ -204,25 +200,6 @@ async function chooseRestorePoint(
   throw new Error(
     `the cluster has moved its backup to ${move.location}, which has the later writes; to ` +
       `restore this older state anyway, add --history ${point.timeline.number}`,
-  )
-}
-
-/**
- * Throws if the time lies between the end of a log and a later part of the backup. Plain snapshots
- * promise nothing in between, and after the backup's end there is no other state to choose.
- */
-function refuseGap({ catalog, plan, timeline }: ChosenPoint): void {
-  const stale = plan.warnings.find((warning) => warning.kind === 'stale')
-  if (stale === undefined || plan.log === undefined) return
-  const { targetMs, stateMs } = stale
-  const range = timeline.ranges.findLast(({ to }) => to.timeMs === stateMs)
-  assert(range !== undefined, 'a stale state is the end of a range')
-  // `backup --list` rounds the start of a range up to a second, and that time must work.
-  const isListed = targetMs <= Math.ceil(range.from.timeMs / 1000) * 1000
-  if (isListed || targetMs > endMsOf(catalog)) return
-  throw new Error(
-    `it has a gap at ${timeText(targetMs)}; the last state before that is from ` +
-      `${timeText(stateMs)}: use --history ${timeline.number} --rev ${range.to.revision}`,
   )
 }
 

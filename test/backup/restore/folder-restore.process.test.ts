@@ -231,12 +231,8 @@ describe('restore FOLDER', () => {
     expect(await revisionAt(folder, '09:10:00')).toMatch(
       /^it was behind its source at 09:10:00Z, .* is uncertain; use --rev 4, or a later/,
     )
-    expect(await revisionAt(folder, '09:13:01')).toMatch(
-      /^it has a gap at 09:13:01Z; .* 09:13:00Z: use --history 1 --rev 5\n$/,
-    )
-    expect(await revisionAt(folder, '09:20:00')).toMatch(
-      /^it has a gap from 09:13:00Z to 09:30:00Z; .* --rev 5\n$/,
-    )
+    for (const time of ['09:13:01', '09:20:00'])
+      expect(await revisionAt(folder, time)).toMatch(/^its last state .* 09:13:00Z, .* --rev 5\n$/)
     const { stdout } = await quorate('backup', folder, '--list')
     expect(
       stdout
@@ -276,11 +272,12 @@ describe('restore FOLDER', () => {
     expect(existsSync(join(dataDirectory, 'member'))).toBe(false)
   })
 
-  test('warns of any time after the end of the backup', async () => {
+  test('refuses any time after the end of the backup', async () => {
     const { folder } = await newFolder()
     expect(await revisionAt(folder, '09:03:00')).toBe('restored revision 4')
-    expect(await revisionAt(folder, '09:03:01')).toMatch(
-      /^warning: later writes may be missing: .* is that of 09:03:00Z\nrestored revision 4$/,
+    expect(await revisionAt(folder, '09:03:01')).toBe(
+      'its last state before 09:03:01Z is that of 09:03:00Z, and later writes may be missing; ' +
+        'the last revision before that is 4: use --rev 4\n',
     )
   })
 
@@ -305,6 +302,7 @@ describe('restore FOLDER', () => {
     const { folder, chain } = await newFolder()
     await chain.latePut(MINUTE, 'd', NINE + 4.5 * MINUTE)
     await chain.latePut(MINUTE, 'e', NINE + 60 * MINUTE)
+    await chain.put(60 * MINUTE, 'f')
     expect(await revisionAt(folder, '09:04:10')).toBe('restored revision 4')
     expect(await revisionAt(folder, '09:10:00')).toContain('disagree on the time of revision 6')
     expect(await revisionAt(folder, '10:00:00')).toContain('restored revision 6')
@@ -405,9 +403,8 @@ describe('restore FOLDER', () => {
     }
     expect(await (await restore(folder)).contents()).toEqual(['a=10', 'b=10'])
     expect(await (await restore(folder, '--rev', '4')).contents()).toEqual(['a=10', 'b=09'])
-    expect(await revisionAt(folder, '09:41:00')).toMatch(
-      /is that of 09:00:00Z\nrestored revision 3$/,
-    )
+    expect(await revisionAt(folder, '09:00:00')).toBe('restored revision 3')
+    expect(await revisionAt(folder, '09:41:00')).toMatch(/is that of 09:00:00Z, .* --rev 3\n$/)
     expect((await tryRestore(folder, '--rev', '6')).stderr).toContain('does not have revision 6')
     writeFileSync(join(folder, `quorate-${CHAIN.clusterId}-20250301T110000Z.db`), 'cut')
     expect((await tryRestore(folder)).stderr).toContain('110000Z.db is damaged')

@@ -13,7 +13,7 @@ export interface FoundKeys {
   readonly live: ReadonlyMap<Key, Uint8Array>
 }
 
-/** Returns the message of a refusal, or of a warning that the state may be too old. */
+/** Returns the message of a refusal. */
 export async function keysAt(
   store: BackupStore,
   target: BackupTarget,
@@ -27,9 +27,8 @@ export async function keysAt(
   }
   try {
     const point = await choosePoint(store, { nowMs: Infinity, ...target })
-    const warnings: string[] = []
-    const { revision } = await point.read({ add, warn: (text) => void warnings.push(text) })
-    return warnings.find((text) => text.includes('may be missing')) ?? { revision, live }
+    const { revision } = await point.read({ add })
+    return { revision, live }
   } catch (error) {
     return reasonOf(error)
   }

@@ -1,12 +1,9 @@
 /** Finds the state that `quorate revert` goes back to, in the cluster's history or in a backup. */
 
-import type { BackupEnd } from '../../../backup/restore/backup-keys.ts'
 import { UsageError } from '../../../base/usage-error.ts'
-import { CallError } from '../../../client/transport/client-call.ts'
 import type { EtcdClient } from '../../../client/etcd-client.ts'
 import { revisionAt } from '../../../client/reads/history.ts'
 import type { KeyPages, WireRange } from '../../../client/reads/key-pages.ts'
-import { localTime } from '../../../client/time/local-time.ts'
 import { RemoteKeys } from '../../../revert/remote-keys.ts'
 import { decodeKeyValue } from '../../../codec/generated/mvccpb.ts'
 import { backupOf, type FromFlags } from '../../requests/request.ts'
@@ -24,8 +21,6 @@ export interface Past extends Pick<Goal, 'count' | 'state'> {
 }
 
 const PAGE_KEYS = 1000
-/** A working backup saves a file at least every 10 seconds. */
-const USUAL_LAG_MS = 15_000
 
 export async function pastOf(
   client: EtcdClient,
@@ -41,7 +36,7 @@ export async function pastOf(
   if (at !== undefined) showTime('--at', at)
   const past = await (from === undefined
     ? pastInHistory(client, range, rev, at)
-    : pastInBackup(client, from, range, flags, at))
+    : pastInBackup(from, range, flags))
   if (at !== undefined) warnIfBeforeFirstWrite(past.revision)
   return past
 }
@@ -59,44 +54,14 @@ async function pastInHistory(
 }
 
 /** A backup is ordered by revision, so the range has to be sorted in memory. */
-async function pastInBackup(
-  client: EtcdClient,
-  location: string,
-  range: WireRange,
-  flags: PastFlags,
-  at: number | undefined,
-): Promise<Past> {
+async function pastInBackup(location: string, range: WireRange, flags: PastFlags): Promise<Past> {
   const { keysInBackup } = await import('../../requests/from-backup.ts')
-  const { revision, records, end } = await keysInBackup(location, range, { ...flags, at })
-  if (end && typeof flags.at === 'number') await checkCaughtUp(client, range, end, flags.at)
+  const at = flags.at === 'now' ? undefined : flags.at
+  const { revision, records } = await keysInBackup(location, range, { ...flags, at })
   async function* pages(): KeyPages {
     for (let start = 0; start < records.length; start += PAGE_KEYS) {
       yield records.slice(start, start + PAGE_KEYS).map(decodeKeyValue)
     }
   }
   return { revision, count: records.length, state: pages }
-}
-
-/**
- * Throws if a backup that ends before `timeMs` lacks writes which its own cluster had by then. The
- * revert would put older values over them. If the cluster cannot tell, only a backup that is
- * further behind than usual counts.
- */
-async function checkCaughtUp(
-  client: EtcdClient,
-  { key }: WireRange,
-  end: BackupEnd,
-  timeMs: number,
-): Promise<void> {
-  const { header } = await client.kv.range({ key, countOnly: true })
-  if (header?.clusterId !== end.clusterId) return
-  const revision = await revisionAt(client, timeMs).catch((error: unknown) => {
-    if (error instanceof CallError) throw error
-    return timeMs - end.timeMs > USUAL_LAG_MS ? header.revision : end.revision
-  })
-  if (revision <= end.revision) return
-  throw new Error(
-    `the backup ends at ${localTime(end.timeMs)}, and lacks later writes of this cluster; ` +
-      `wait until it has caught up, or use --rev ${end.revision} for its last state`,
-  )
 }
