@@ -48,6 +48,19 @@ const MEMBER_ID_MESSAGES = /^Member/
 /** Messages that stay encoded when they are nested in another. */
 const OPAQUE_MESSAGES = new Set(['.mvccpb.KeyValue'])
 
+/**
+ * A message that is the field of another gets no `decode` and `encode` functions, unless a method
+ * sends it or it is listed here.
+ */
+const ALSO_STANDALONE = new Set([
+  '.etcdserverpb.AlarmMember',
+  '.etcdserverpb.ResponseHeader',
+  '.etcdserverpb.ResponseOp',
+  '.mvccpb.KeyValue',
+  '.quoratepb.PlaceUse',
+  '.standbypb.SourceRecord',
+])
+
 const MAPPINGS = {
   key: { type: 'Key', zero: "'' as Key", read: 'key', wireType: 2, present: isNotEmpty },
   bytes: { type: 'Uint8Array', zero: 'NO_BYTES', read: 'view', wireType: 2, present: isNotEmpty },
@@ -197,15 +210,17 @@ const WIRE_NAMES = [
   'writeString',
 ]
 
-function generateModule(file, types) {
+function generateModule(file, types, nestedOnly) {
   const name = MODULES.get(file)
   const module = new Module(name)
   const parts = types.map((type) => {
     if (type instanceof protobuf.Enum) return enumCode(type)
-    return type instanceof protobuf.Service ? serviceCode(type) : messageCode(type, module)
+    if (type instanceof protobuf.Service) return serviceCode(type)
+    const code = messageCode(type, module)
+    return nestedOnly.has(type) ? code : `${code}\n${topLevelCode(type)}`
   })
   const services = types.filter((type) => type instanceof protobuf.Service)
-  if (services.length > 0) parts.push(serviceNamesCode(services))
+  if (name === 'etcdserverpb') parts.push(serviceNamesCode(services))
   const body = parts.join('\n')
   return (
     `// Generated from proto/${file} by scripts/generate-codec.mjs. Do not edit.\n\n` +
@@ -251,7 +266,6 @@ function messageCode(message, module) {
     readCode(message, fields),
     sizeCode(message, fields),
     writeCode(message, fields),
-    topLevelCode(message),
   ].join('\n')
 }
 
@@ -557,6 +571,18 @@ function hex(value) {
 
 // The encode and decode functions that the program calls.
 
+/** Returns the messages that the program reads and writes only as fields of other messages. */
+function nestedOnlyOf(types) {
+  const fields = types.flatMap((type) => type.fieldsArray ?? [])
+  const nested = fields.flatMap(({ resolvedType }) => resolvedType ?? [])
+  const sent = types
+    .flatMap((type) => type.methodsArray ?? [])
+    .flatMap((method) => [method.resolvedRequestType, method.resolvedResponseType])
+  return new Set(
+    nested.filter((type) => !sent.includes(type) && !ALSO_STANDALONE.has(type.fullName)),
+  )
+}
+
 function topLevelCode(message) {
   const name = typeName(message)
   const isOurs = message.parent.name === 'quoratepb'
@@ -601,12 +627,14 @@ function allTypes(namespace) {
 /** Returns the text of each generated file by its path. */
 export async function generate() {
   const byFile = loadProtos()
+  const everyType = [...byFile.values()].flat()
+  const nestedOnly = nestedOnlyOf(everyType)
   const texts = new Map()
   for (const [file, types] of byFile) {
-    const text = generateModule(file, types)
+    const text = generateModule(file, types, nestedOnly)
     texts.set(`src/codec/generated/${MODULES.get(file)}.ts`, text)
   }
-  texts.set('src/codec/generated/json-schema.ts', jsonSchemaCode([...byFile.values()].flat()))
+  texts.set('src/codec/generated/json-schema.ts', jsonSchemaCode(everyType))
   const files = new Map()
   for (const [path, text] of texts) {
     const { code, errors } = await format(path, text, formatOptions)

@@ -10,7 +10,7 @@ import * as authpb from '../../src/codec/generated/authpb.ts'
 import * as etcdserverpb from '../../src/codec/generated/etcdserverpb.ts'
 import * as mvccpb from '../../src/codec/generated/mvccpb.ts'
 import * as quoratepb from '../../src/codec/generated/quoratepb.ts'
-import { CodecError } from '../../src/codec/wire.ts'
+import { CodecError, Reader } from '../../src/codec/wire.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 import { fieldValue } from '../support/clients/message-fields.ts'
 import {
@@ -248,8 +248,8 @@ describe('decoding', () => {
   test('packed and unpacked enum lists decode the same', () => {
     const packed = Uint8Array.of(0x2a, 2, 0, 1)
     const unpacked = Uint8Array.of(0x28, 0, 0x28, 1)
-    expect(etcdserverpb.decodeWatchCreateRequest(packed).filters).toEqual([0, 1])
-    expect(etcdserverpb.decodeWatchCreateRequest(unpacked).filters).toEqual([0, 1])
+    expect(etcdserverpb.readWatchCreateRequest(new Reader(packed)).filters).toEqual([0, 1])
+    expect(etcdserverpb.readWatchCreateRequest(new Reader(unpacked)).filters).toEqual([0, 1])
   })
 
   test('bytes are views into the input', () => {

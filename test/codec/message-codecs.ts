@@ -15,6 +15,7 @@ import * as usagepb from '../../src/codec/generated/usagepb.ts'
 import * as standbypb from '../../src/codec/generated/standbypb.ts'
 import * as v3electionpb from '../../src/codec/generated/v3electionpb.ts'
 import * as v3lockpb from '../../src/codec/generated/v3lockpb.ts'
+import { finish, Reader } from '../../src/codec/wire.ts'
 import type { Fields } from './arbitrary-messages.ts'
 
 export interface MessageCodec {
@@ -40,9 +41,21 @@ const MODULES: Record<string, object> = {
   standbypb,
 }
 
+/** A message that occurs only inside others has no `decode` and `encode`, so this supplies them. */
 export function codecOf(type: protobuf.Type): MessageCodec {
   const module = MODULES[type.parent!.fullName.slice(1)] as Record<string, unknown>
-  const decode = module[`decode${type.name}`] as MessageCodec['decode']
+  const decode = module[`decode${type.name}`] as MessageCodec['decode'] | undefined
   const encode = module[`encode${type.name}`] as MessageCodec['encode']
-  return { type, decode, encode }
+  if (decode !== undefined) return { type, decode, encode }
+  const read = module[`read${type.name}`] as (reader: Reader) => Fields
+  const sizeOf = module[`sizeOf${type.name}`] as (message: Fields) => number
+  const write = module[`write${type.name}`] as (to: Buffer, end: number, message: Fields) => number
+  return {
+    type,
+    decode: (bytes) => read(new Reader(bytes)),
+    encode: (message) => {
+      const buffer = Buffer.alloc(sizeOf(message))
+      return finish(buffer, write(buffer, buffer.length, message))
+    },
+  }
 }

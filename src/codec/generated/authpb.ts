@@ -61,16 +61,6 @@ export function writeUserAddOptions(
   return pos
 }
 
-export function decodeUserAddOptions(bytes: Uint8Array): UserAddOptions {
-  return readUserAddOptions(new Reader(bytes))
-}
-
-export function encodeUserAddOptions(message: UserAddOptionsInput): Uint8Array {
-  const size = sizeOfUserAddOptions(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeUserAddOptions(buffer, size, message))
-}
-
 export interface User {
   readonly name: Uint8Array
   readonly password: Uint8Array
@@ -237,16 +227,6 @@ export function writePermission(buffer: Buffer, end: number, message: Permission
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodePermission(bytes: Uint8Array): Permission {
-  return readPermission(new Reader(bytes))
-}
-
-export function encodePermission(message: PermissionInput): Uint8Array {
-  const size = sizeOfPermission(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writePermission(buffer, size, message))
 }
 
 export const Permission_Type = {

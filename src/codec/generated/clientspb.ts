@@ -374,16 +374,6 @@ export function writeClientUse(buffer: Buffer, end: number, message: ClientUseIn
   return pos
 }
 
-export function decodeClientUse(bytes: Uint8Array): ClientUse {
-  return readClientUse(new Reader(bytes))
-}
-
-export function encodeClientUse(message: ClientUseInput): Uint8Array {
-  const size = sizeOfClientUse(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeClientUse(buffer, size, message))
-}
-
 export interface Shortage {
   readonly resource: Shortage_Resource
   readonly member: string
@@ -458,16 +448,6 @@ export function writeShortage(buffer: Buffer, end: number, message: ShortageInpu
   return pos
 }
 
-export function decodeShortage(bytes: Uint8Array): Shortage {
-  return readShortage(new Reader(bytes))
-}
-
-export function encodeShortage(message: ShortageInput): Uint8Array {
-  const size = sizeOfShortage(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeShortage(buffer, size, message))
-}
-
 export const Shortage_Resource = {
   MEMORY: 0,
   CONNECTIONS: 1,
@@ -475,6 +455,3 @@ export const Shortage_Resource = {
 } as const
 /** One of the constants, or a number that this version does not know. */
 export type Shortage_Resource = number
-
-/** The names of the package's services. */
-export const SERVICES = ['clientspb.Clients'] as const

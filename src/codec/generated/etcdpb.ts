@@ -329,71 +329,6 @@ export function encodeWalMetadata(message: WalMetadataInput): Uint8Array {
   return finish(buffer, writeWalMetadata(buffer, size, message))
 }
 
-export interface WalSnapshot {
-  readonly index: number
-  readonly term: number
-}
-
-export interface WalSnapshotInput {
-  index?: number | undefined
-  term?: number | undefined
-}
-
-export function readWalSnapshot(reader: Reader): WalSnapshot {
-  let index = 0
-  let term = 0
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x08:
-        index = reader.uint64()
-        break
-      case 0x10:
-        term = reader.uint64()
-        break
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { index, term }
-}
-
-export function sizeOfWalSnapshot(message: WalSnapshotInput): number {
-  const { index, term } = message
-  let size = 0
-  if (index !== undefined && index !== 0) {
-    size += 1 + sizeOfInt(index)
-  }
-  if (term !== undefined && term !== 0) {
-    size += 1 + sizeOfInt(term)
-  }
-  return size
-}
-
-export function writeWalSnapshot(buffer: Buffer, end: number, message: WalSnapshotInput): number {
-  const { index, term } = message
-  let pos = end
-  if (term !== undefined && term !== 0) {
-    pos = writeInt(buffer, pos, term)
-    buffer[--pos] = 0x10
-  }
-  if (index !== undefined && index !== 0) {
-    pos = writeInt(buffer, pos, index)
-    buffer[--pos] = 0x08
-  }
-  return pos
-}
-
-export function decodeWalSnapshot(bytes: Uint8Array): WalSnapshot {
-  return readWalSnapshot(new Reader(bytes))
-}
-
-export function encodeWalSnapshot(message: WalSnapshotInput): Uint8Array {
-  const size = sizeOfWalSnapshot(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeWalSnapshot(buffer, size, message))
-}
-
 export interface WalHardState {
   readonly term: number
   readonly vote: number
@@ -721,16 +656,6 @@ export function writeEtcdRequestHeader(
   return pos
 }
 
-export function decodeEtcdRequestHeader(bytes: Uint8Array): EtcdRequestHeader {
-  return readEtcdRequestHeader(new Reader(bytes))
-}
-
-export function encodeEtcdRequestHeader(message: EtcdRequestHeaderInput): Uint8Array {
-  const size = sizeOfEtcdRequestHeader(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeEtcdRequestHeader(buffer, size, message))
-}
-
 export interface EtcdMemberAttributes {
   readonly memberId: string
   readonly attributes: EtcdAttributes | undefined
@@ -796,16 +721,6 @@ export function writeEtcdMemberAttributes(
   return pos
 }
 
-export function decodeEtcdMemberAttributes(bytes: Uint8Array): EtcdMemberAttributes {
-  return readEtcdMemberAttributes(new Reader(bytes))
-}
-
-export function encodeEtcdMemberAttributes(message: EtcdMemberAttributesInput): Uint8Array {
-  const size = sizeOfEtcdMemberAttributes(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeEtcdMemberAttributes(buffer, size, message))
-}
-
 export interface EtcdAttributes {
   readonly name: string
   readonly clientUrls: readonly string[]
@@ -866,16 +781,6 @@ export function writeEtcdAttributes(
     buffer[--pos] = 0x0a
   }
   return pos
-}
-
-export function decodeEtcdAttributes(bytes: Uint8Array): EtcdAttributes {
-  return readEtcdAttributes(new Reader(bytes))
-}
-
-export function encodeEtcdAttributes(message: EtcdAttributesInput): Uint8Array {
-  const size = sizeOfEtcdAttributes(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeEtcdAttributes(buffer, size, message))
 }
 
 export interface EtcdEnvelope {

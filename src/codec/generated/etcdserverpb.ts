@@ -1225,16 +1225,6 @@ export function writeRequestOp(buffer: Buffer, end: number, message: RequestOpIn
   return pos
 }
 
-export function decodeRequestOp(bytes: Uint8Array): RequestOp {
-  return readRequestOp(new Reader(bytes))
-}
-
-export function encodeRequestOp(message: RequestOpInput): Uint8Array {
-  const size = sizeOfRequestOp(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeRequestOp(buffer, size, message))
-}
-
 export interface ResponseOp {
   readonly response:
     | { readonly case: 'responseRange'; readonly value: RangeResponse }
@@ -1504,16 +1494,6 @@ export function writeCompare(buffer: Buffer, end: number, message: CompareInput)
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeCompare(bytes: Uint8Array): Compare {
-  return readCompare(new Reader(bytes))
-}
-
-export function encodeCompare(message: CompareInput): Uint8Array {
-  const size = sizeOfCompare(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeCompare(buffer, size, message))
 }
 
 export const Compare_CompareResult = {
@@ -2502,16 +2482,6 @@ export function writeWatchCreateRequest(
   return pos
 }
 
-export function decodeWatchCreateRequest(bytes: Uint8Array): WatchCreateRequest {
-  return readWatchCreateRequest(new Reader(bytes))
-}
-
-export function encodeWatchCreateRequest(message: WatchCreateRequestInput): Uint8Array {
-  const size = sizeOfWatchCreateRequest(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeWatchCreateRequest(buffer, size, message))
-}
-
 export const WatchCreateRequest_FilterType = {
   NOPUT: 0,
   NODELETE: 1,
@@ -2565,16 +2535,6 @@ export function writeWatchCancelRequest(
   return pos
 }
 
-export function decodeWatchCancelRequest(bytes: Uint8Array): WatchCancelRequest {
-  return readWatchCancelRequest(new Reader(bytes))
-}
-
-export function encodeWatchCancelRequest(message: WatchCancelRequestInput): Uint8Array {
-  const size = sizeOfWatchCancelRequest(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeWatchCancelRequest(buffer, size, message))
-}
-
 export type WatchProgressRequest = Readonly<Record<never, never>>
 
 export type WatchProgressRequestInput = Readonly<Record<never, never>>
@@ -2594,16 +2554,6 @@ export function writeWatchProgressRequest(
   _message: WatchProgressRequestInput,
 ): number {
   return end
-}
-
-export function decodeWatchProgressRequest(bytes: Uint8Array): WatchProgressRequest {
-  return readWatchProgressRequest(new Reader(bytes))
-}
-
-export function encodeWatchProgressRequest(message: WatchProgressRequestInput): Uint8Array {
-  const size = sizeOfWatchProgressRequest(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeWatchProgressRequest(buffer, size, message))
 }
 
 export interface WatchResponse {
@@ -3115,16 +3065,6 @@ export function writeLeaseCheckpoint(
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeLeaseCheckpoint(bytes: Uint8Array): LeaseCheckpoint {
-  return readLeaseCheckpoint(new Reader(bytes))
-}
-
-export function encodeLeaseCheckpoint(message: LeaseCheckpointInput): Uint8Array {
-  const size = sizeOfLeaseCheckpoint(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeLeaseCheckpoint(buffer, size, message))
 }
 
 export interface LeaseCheckpointRequest {
@@ -3657,16 +3597,6 @@ export function writeLeaseStatus(buffer: Buffer, end: number, message: LeaseStat
   return pos
 }
 
-export function decodeLeaseStatus(bytes: Uint8Array): LeaseStatus {
-  return readLeaseStatus(new Reader(bytes))
-}
-
-export function encodeLeaseStatus(message: LeaseStatusInput): Uint8Array {
-  const size = sizeOfLeaseStatus(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeLeaseStatus(buffer, size, message))
-}
-
 export interface LeaseLeasesResponse {
   readonly header: ResponseHeader | undefined
   readonly leases: readonly LeaseStatus[]
@@ -3849,16 +3779,6 @@ export function writeMember(buffer: Buffer, end: number, message: MemberInput): 
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeMember(bytes: Uint8Array): Member {
-  return readMember(new Reader(bytes))
-}
-
-export function encodeMember(message: MemberInput): Uint8Array {
-  const size = sizeOfMember(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeMember(buffer, size, message))
 }
 
 export interface MemberAddRequest {
@@ -5677,16 +5597,6 @@ export function writeDowngradeInfo(
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeDowngradeInfo(bytes: Uint8Array): DowngradeInfo {
-  return readDowngradeInfo(new Reader(bytes))
-}
-
-export function encodeDowngradeInfo(message: DowngradeInfoInput): Uint8Array {
-  const size = sizeOfDowngradeInfo(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeDowngradeInfo(buffer, size, message))
 }
 
 export type AuthEnableRequest = Readonly<Record<never, never>>

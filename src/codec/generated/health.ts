@@ -140,6 +140,3 @@ export const HealthService = {
     },
   },
 } as const
-
-/** The names of the package's services. */
-export const SERVICES = ['grpc.health.v1.Health'] as const

@@ -659,16 +659,6 @@ export function writeChange(buffer: Buffer, end: number, input: ChangeInput): nu
   return pos
 }
 
-export function decodeChange(bytes: Uint8Array): Change {
-  return readChange(new Reader(bytes))
-}
-
-export function encodeChange(message: ChangeInput): Uint8Array {
-  const size = sizeOfChange(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeChange(buffer, size, message))
-}
-
 export const Change_Origin = {
   UNKNOWN: 0,
   REQUEST: 1,
@@ -743,16 +733,6 @@ export function writeValue(buffer: Buffer, end: number, message: ValueInput): nu
     buffer[--pos] = 0x0a
   }
   return pos
-}
-
-export function decodeValue(bytes: Uint8Array): Value {
-  return readValue(new Reader(bytes))
-}
-
-export function encodeValue(message: ValueInput): Uint8Array {
-  const size = sizeOfValue(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeValue(buffer, size, message))
 }
 
 export interface StampsRequest {
@@ -1008,16 +988,3 @@ export function writeStamp(buffer: Buffer, end: number, input: StampInput): numb
   }
   return pos
 }
-
-export function decodeStamp(bytes: Uint8Array): Stamp {
-  return readStamp(new Reader(bytes))
-}
-
-export function encodeStamp(message: StampInput): Uint8Array {
-  const size = sizeOfStamp(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeStamp(buffer, size, message))
-}
-
-/** The names of the package's services. */
-export const SERVICES = ['historypb.History', 'historypb.Stamps'] as const

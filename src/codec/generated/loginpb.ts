@@ -383,16 +383,6 @@ export function writeLoginAttempt(buffer: Buffer, end: number, message: LoginAtt
   return pos
 }
 
-export function decodeLoginAttempt(bytes: Uint8Array): LoginAttempt {
-  return readLoginAttempt(new Reader(bytes))
-}
-
-export function encodeLoginAttempt(message: LoginAttemptInput): Uint8Array {
-  const size = sizeOfLoginAttempt(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeLoginAttempt(buffer, size, message))
-}
-
 export interface FinishRequest {
   readonly attempt: LoginAttempt | undefined
   readonly query: string
@@ -913,6 +903,3 @@ export function encodePasswordlessResponse(message: PasswordlessResponseInput): 
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writePasswordlessResponse(buffer, size, message))
 }
-
-/** The names of the package's services. */
-export const SERVICES = ['loginpb.Login'] as const

@@ -199,16 +199,6 @@ export function writeEvent(buffer: Buffer, end: number, message: EventInput): nu
   return pos
 }
 
-export function decodeEvent(bytes: Uint8Array): Event {
-  return readEvent(new Reader(bytes))
-}
-
-export function encodeEvent(message: EventInput): Uint8Array {
-  const size = sizeOfEvent(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeEvent(buffer, size, message))
-}
-
 export const Event_EventType = {
   PUT: 0,
   DELETE: 1,

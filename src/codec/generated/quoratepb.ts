@@ -822,16 +822,6 @@ export function writeKnownCompare(buffer: Buffer, end: number, message: KnownCom
   return pos
 }
 
-export function decodeKnownCompare(bytes: Uint8Array): KnownCompare {
-  return readKnownCompare(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeKnownCompare(message: KnownCompareInput): Uint8Array {
-  const size = sizeOfKnownCompare(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeKnownCompare(buffer, size, message))
-}
-
 export interface UserAddition {
   readonly name: string
   readonly passwordHash: string
@@ -900,16 +890,6 @@ export function writeUserAddition(buffer: Buffer, end: number, message: UserAddi
   return pos
 }
 
-export function decodeUserAddition(bytes: Uint8Array): UserAddition {
-  return readUserAddition(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeUserAddition(message: UserAdditionInput): Uint8Array {
-  const size = sizeOfUserAddition(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeUserAddition(buffer, size, message))
-}
-
 export interface PasswordChange {
   readonly name: string
   readonly passwordHash: string
@@ -967,16 +947,6 @@ export function writePasswordChange(
     buffer[--pos] = 0x0a
   }
   return pos
-}
-
-export function decodePasswordChange(bytes: Uint8Array): PasswordChange {
-  return readPasswordChange(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodePasswordChange(message: PasswordChangeInput): Uint8Array {
-  const size = sizeOfPasswordChange(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writePasswordChange(buffer, size, message))
 }
 
 export interface Login {
@@ -1066,16 +1036,6 @@ export function writeLogin(buffer: Buffer, end: number, message: LoginInput): nu
   return pos
 }
 
-export function decodeLogin(bytes: Uint8Array): Login {
-  return readLogin(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeLogin(message: LoginInput): Uint8Array {
-  const size = sizeOfLogin(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeLogin(buffer, size, message))
-}
-
 export interface Logout {
   readonly tokenId: string
   readonly user: string
@@ -1142,16 +1102,6 @@ export function writeLogout(buffer: Buffer, end: number, message: LogoutInput): 
     buffer[--pos] = 0x0a
   }
   return pos
-}
-
-export function decodeLogout(bytes: Uint8Array): Logout {
-  return readLogout(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeLogout(message: LogoutInput): Uint8Array {
-  const size = sizeOfLogout(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeLogout(buffer, size, message))
 }
 
 export interface LeaseRevocation {
@@ -1226,16 +1176,6 @@ export function writeLeaseRevocation(
   return pos
 }
 
-export function decodeLeaseRevocation(bytes: Uint8Array): LeaseRevocation {
-  return readLeaseRevocation(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeLeaseRevocation(message: LeaseRevocationInput): Uint8Array {
-  const size = sizeOfLeaseRevocation(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeLeaseRevocation(buffer, size, message))
-}
-
 export interface LeaseCheckpoints {
   readonly term: number
   readonly leases: readonly LeaseRemaining[]
@@ -1302,16 +1242,6 @@ export function writeLeaseCheckpoints(
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeLeaseCheckpoints(bytes: Uint8Array): LeaseCheckpoints {
-  return readLeaseCheckpoints(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeLeaseCheckpoints(message: LeaseCheckpointsInput): Uint8Array {
-  const size = sizeOfLeaseCheckpoints(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeLeaseCheckpoints(buffer, size, message))
 }
 
 export interface LeaseRemaining {
@@ -1384,16 +1314,6 @@ export function writeLeaseRemaining(
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeLeaseRemaining(bytes: Uint8Array): LeaseRemaining {
-  return readLeaseRemaining(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeLeaseRemaining(message: LeaseRemainingInput): Uint8Array {
-  const size = sizeOfLeaseRemaining(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeLeaseRemaining(buffer, size, message))
 }
 
 export interface MemberAttributes {
@@ -1488,16 +1408,6 @@ export function writeMemberAttributes(
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeMemberAttributes(bytes: Uint8Array): MemberAttributes {
-  return readMemberAttributes(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeMemberAttributes(message: MemberAttributesInput): Uint8Array {
-  const size = sizeOfMemberAttributes(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeMemberAttributes(buffer, size, message))
 }
 
 export interface PlaceUse {
@@ -1694,16 +1604,6 @@ export function writePlaceTag(buffer: Buffer, end: number, message: PlaceTagInpu
   return pos
 }
 
-export function decodePlaceTag(bytes: Uint8Array): PlaceTag {
-  return readPlaceTag(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodePlaceTag(message: PlaceTagInput): Uint8Array {
-  const size = sizeOfPlaceTag(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writePlaceTag(buffer, size, message))
-}
-
 export interface ClusterVersionSet {
   readonly version: string
 }
@@ -1748,16 +1648,6 @@ export function writeClusterVersionSet(
     buffer[--pos] = 0x0a
   }
   return pos
-}
-
-export function decodeClusterVersionSet(bytes: Uint8Array): ClusterVersionSet {
-  return readClusterVersionSet(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeClusterVersionSet(message: ClusterVersionSetInput): Uint8Array {
-  const size = sizeOfClusterVersionSet(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeClusterVersionSet(buffer, size, message))
 }
 
 export interface ConfChange {
@@ -2295,16 +2185,6 @@ export function writePing(buffer: Buffer, end: number, message: PingInput): numb
   return pos
 }
 
-export function decodePing(bytes: Uint8Array): Ping {
-  return readPing(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodePing(message: PingInput): Uint8Array {
-  const size = sizeOfPing(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writePing(buffer, size, message))
-}
-
 export interface Intake {
   readonly isBelowLowWater: boolean
   readonly isBusy: boolean
@@ -2360,16 +2240,6 @@ export function writeIntake(buffer: Buffer, end: number, message: IntakeInput): 
   return pos
 }
 
-export function decodeIntake(bytes: Uint8Array): Intake {
-  return readIntake(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeIntake(message: IntakeInput): Uint8Array {
-  const size = sizeOfIntake(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeIntake(buffer, size, message))
-}
-
 export interface LeaseRenewal {
   readonly lease: bigint
   readonly ttl: number
@@ -2423,16 +2293,6 @@ export function writeLeaseRenewal(buffer: Buffer, end: number, message: LeaseRen
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeLeaseRenewal(bytes: Uint8Array): LeaseRenewal {
-  return readLeaseRenewal(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeLeaseRenewal(message: LeaseRenewalInput): Uint8Array {
-  const size = sizeOfLeaseRenewal(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeLeaseRenewal(buffer, size, message))
 }
 
 export interface LeaseRemainder {
@@ -2492,16 +2352,6 @@ export function writeLeaseRemainder(
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeLeaseRemainder(bytes: Uint8Array): LeaseRemainder {
-  return readLeaseRemainder(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeLeaseRemainder(message: LeaseRemainderInput): Uint8Array {
-  const size = sizeOfLeaseRemainder(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeLeaseRemainder(buffer, size, message))
 }
 
 export interface MemberPromotion {
@@ -2572,16 +2422,6 @@ export function writeMemberPromotion(
   return pos
 }
 
-export function decodeMemberPromotion(bytes: Uint8Array): MemberPromotion {
-  return readMemberPromotion(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeMemberPromotion(message: MemberPromotionInput): Uint8Array {
-  const size = sizeOfMemberPromotion(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeMemberPromotion(buffer, size, message))
-}
-
 export interface StateHash {
   readonly index: number
   readonly term: number
@@ -2648,16 +2488,6 @@ export function writeStateHash(buffer: Buffer, end: number, message: StateHashIn
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeStateHash(bytes: Uint8Array): StateHash {
-  return readStateHash(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeStateHash(message: StateHashInput): Uint8Array {
-  const size = sizeOfStateHash(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeStateHash(buffer, size, message))
 }
 
 export interface ReportRequest {
@@ -2849,16 +2679,6 @@ export function writeReportRequest(
   return pos
 }
 
-export function decodeReportRequest(bytes: Uint8Array): ReportRequest {
-  return readReportRequest(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeReportRequest(message: ReportRequestInput): Uint8Array {
-  const size = sizeOfReportRequest(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeReportRequest(buffer, size, message))
-}
-
 export interface GrantedLease {
   readonly lease: bigint
   readonly grantIndex: number
@@ -2912,16 +2732,6 @@ export function writeGrantedLease(buffer: Buffer, end: number, message: GrantedL
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeGrantedLease(bytes: Uint8Array): GrantedLease {
-  return readGrantedLease(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeGrantedLease(message: GrantedLeaseInput): Uint8Array {
-  const size = sizeOfGrantedLease(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeGrantedLease(buffer, size, message))
 }
 
 export interface MemberReport {
@@ -3446,16 +3256,6 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
   return pos
 }
 
-export function decodeMemberReport(bytes: Uint8Array): MemberReport {
-  return readMemberReport(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeMemberReport(message: MemberReportInput): Uint8Array {
-  const size = sizeOfMemberReport(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeMemberReport(buffer, size, message))
-}
-
 export interface MemoryReport {
   readonly limitBytes: number
   readonly processBytes: number
@@ -3578,16 +3378,6 @@ export function writeMemoryReport(buffer: Buffer, end: number, message: MemoryRe
   return pos
 }
 
-export function decodeMemoryReport(bytes: Uint8Array): MemoryReport {
-  return readMemoryReport(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeMemoryReport(message: MemoryReportInput): Uint8Array {
-  const size = sizeOfMemoryReport(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeMemoryReport(buffer, size, message))
-}
-
 export interface JobReport {
   readonly name: string
   readonly isDue: boolean
@@ -3667,16 +3457,6 @@ export function writeJobReport(buffer: Buffer, end: number, message: JobReportIn
     buffer[--pos] = 0x0a
   }
   return pos
-}
-
-export function decodeJobReport(bytes: Uint8Array): JobReport {
-  return readJobReport(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeJobReport(message: JobReportInput): Uint8Array {
-  const size = sizeOfJobReport(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeJobReport(buffer, size, message))
 }
 
 export interface BackupReport {
@@ -3912,16 +3692,6 @@ export function writeBackupReport(buffer: Buffer, end: number, message: BackupRe
   return pos
 }
 
-export function decodeBackupReport(bytes: Uint8Array): BackupReport {
-  return readBackupReport(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeBackupReport(message: BackupReportInput): Uint8Array {
-  const size = sizeOfBackupReport(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeBackupReport(buffer, size, message))
-}
-
 export const BackupReport_Restorability = {
   UNKNOWN: 0,
   RESTORABLE: 1,
@@ -4142,16 +3912,6 @@ export function writeProgressReport(
   return pos
 }
 
-export function decodeProgressReport(bytes: Uint8Array): ProgressReport {
-  return readProgressReport(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeProgressReport(message: ProgressReportInput): Uint8Array {
-  const size = sizeOfProgressReport(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeProgressReport(buffer, size, message))
-}
-
 export interface HolderReport {
   readonly lease: bigint
   readonly user: string
@@ -4231,14 +3991,4 @@ export function writeHolderReport(buffer: Buffer, end: number, message: HolderRe
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeHolderReport(bytes: Uint8Array): HolderReport {
-  return readHolderReport(new Reader(bytes, LOG_NESTING_MAX))
-}
-
-export function encodeHolderReport(message: HolderReportInput): Uint8Array {
-  const size = sizeOfHolderReport(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeHolderReport(buffer, size, message))
 }

@@ -170,16 +170,6 @@ export function writeCheckedValue(buffer: Buffer, end: number, message: CheckedV
   return pos
 }
 
-export function decodeCheckedValue(bytes: Uint8Array): CheckedValue {
-  return readCheckedValue(new Reader(bytes))
-}
-
-export function encodeCheckedValue(message: CheckedValueInput): Uint8Array {
-  const size = sizeOfCheckedValue(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeCheckedValue(buffer, size, message))
-}
-
 export interface CheckResponse {
   readonly problems: readonly string[]
   readonly warnings: readonly string[]
@@ -369,16 +359,6 @@ export function writeQuotaRoom(buffer: Buffer, end: number, message: QuotaRoomIn
     buffer[--pos] = 0x0a
   }
   return pos
-}
-
-export function decodeQuotaRoom(bytes: Uint8Array): QuotaRoom {
-  return readQuotaRoom(new Reader(bytes))
-}
-
-export function encodeQuotaRoom(message: QuotaRoomInput): Uint8Array {
-  const size = sizeOfQuotaRoom(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeQuotaRoom(buffer, size, message))
 }
 
 export interface SchemasRequest {
@@ -613,16 +593,6 @@ export function writePatternSchema(
   return pos
 }
 
-export function decodePatternSchema(bytes: Uint8Array): PatternSchema {
-  return readPatternSchema(new Reader(bytes))
-}
-
-export function encodePatternSchema(message: PatternSchemaInput): Uint8Array {
-  const size = sizeOfPatternSchema(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writePatternSchema(buffer, size, message))
-}
-
 export type AwaitSchemasRequest = Readonly<Record<never, never>>
 
 export type AwaitSchemasRequestInput = Readonly<Record<never, never>>
@@ -776,16 +746,6 @@ export function writeMissingMember(
     buffer[--pos] = 0x0a
   }
   return pos
-}
-
-export function decodeMissingMember(bytes: Uint8Array): MissingMember {
-  return readMissingMember(new Reader(bytes))
-}
-
-export function encodeMissingMember(message: MissingMemberInput): Uint8Array {
-  const size = sizeOfMissingMember(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeMissingMember(buffer, size, message))
 }
 
 export const MissingMember_Reason = {
@@ -1233,16 +1193,6 @@ export function writeKeyWatch(buffer: Buffer, end: number, message: KeyWatchInpu
   return pos
 }
 
-export function decodeKeyWatch(bytes: Uint8Array): KeyWatch {
-  return readKeyWatch(new Reader(bytes))
-}
-
-export function encodeKeyWatch(message: KeyWatchInput): Uint8Array {
-  const size = sizeOfKeyWatch(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeKeyWatch(buffer, size, message))
-}
-
 export interface WatchedRange {
   readonly key: Key
   readonly rangeEnd: Key
@@ -1296,16 +1246,6 @@ export function writeWatchedRange(buffer: Buffer, end: number, message: WatchedR
     buffer[--pos] = 0x0a
   }
   return pos
-}
-
-export function decodeWatchedRange(bytes: Uint8Array): WatchedRange {
-  return readWatchedRange(new Reader(bytes))
-}
-
-export function encodeWatchedRange(message: WatchedRangeInput): Uint8Array {
-  const size = sizeOfWatchedRange(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeWatchedRange(buffer, size, message))
 }
 
 export interface ReportingRequest {
@@ -1436,16 +1376,6 @@ export function writeReportCancellation(
   return pos
 }
 
-export function decodeReportCancellation(bytes: Uint8Array): ReportCancellation {
-  return readReportCancellation(new Reader(bytes))
-}
-
-export function encodeReportCancellation(message: ReportCancellationInput): Uint8Array {
-  const size = sizeOfReportCancellation(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeReportCancellation(buffer, size, message))
-}
-
 export interface FollowerReport {
   readonly id: string
   readonly sequence: number
@@ -1569,16 +1499,3 @@ export function writeFollowerReport(
   }
   return pos
 }
-
-export function decodeFollowerReport(bytes: Uint8Array): FollowerReport {
-  return readFollowerReport(new Reader(bytes))
-}
-
-export function encodeFollowerReport(message: FollowerReportInput): Uint8Array {
-  const size = sizeOfFollowerReport(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeFollowerReport(buffer, size, message))
-}
-
-/** The names of the package's services. */
-export const SERVICES = ['settingspb.Settings'] as const

@@ -224,16 +224,6 @@ export function writeStandbyChange(
   return pos
 }
 
-export function decodeStandbyChange(bytes: Uint8Array): StandbyChange {
-  return readStandbyChange(new Reader(bytes))
-}
-
-export function encodeStandbyChange(message: StandbyChangeInput): Uint8Array {
-  const size = sizeOfStandbyChange(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeStandbyChange(buffer, size, message))
-}
-
 export interface StatusRequest {
   readonly withLeases: boolean
   readonly withUsers: boolean
@@ -697,16 +687,6 @@ export function writeKeyLease(buffer: Buffer, end: number, message: KeyLeaseInpu
   return pos
 }
 
-export function decodeKeyLease(bytes: Uint8Array): KeyLease {
-  return readKeyLease(new Reader(bytes))
-}
-
-export function encodeKeyLease(message: KeyLeaseInput): Uint8Array {
-  const size = sizeOfKeyLease(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeKeyLease(buffer, size, message))
-}
-
 export interface SourceRecord {
   readonly urls: readonly string[]
   readonly isFollowed: boolean
@@ -933,16 +913,6 @@ export function writeLeaseTtl(buffer: Buffer, end: number, message: LeaseTtlInpu
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeLeaseTtl(bytes: Uint8Array): LeaseTtl {
-  return readLeaseTtl(new Reader(bytes))
-}
-
-export function encodeLeaseTtl(message: LeaseTtlInput): Uint8Array {
-  const size = sizeOfLeaseTtl(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeLeaseTtl(buffer, size, message))
 }
 
 export interface AppendRequest {
@@ -1173,16 +1143,6 @@ export function writeWholeRevision(
   return pos
 }
 
-export function decodeWholeRevision(bytes: Uint8Array): WholeRevision {
-  return readWholeRevision(new Reader(bytes))
-}
-
-export function encodeWholeRevision(message: WholeRevisionInput): Uint8Array {
-  const size = sizeOfWholeRevision(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeWholeRevision(buffer, size, message))
-}
-
 export interface KeyChange {
   readonly kind: KeyChange_Kind
   readonly key: Key
@@ -1314,16 +1274,6 @@ export function writeKeyChange(buffer: Buffer, end: number, message: KeyChangeIn
     buffer[--pos] = 0x08
   }
   return pos
-}
-
-export function decodeKeyChange(bytes: Uint8Array): KeyChange {
-  return readKeyChange(new Reader(bytes))
-}
-
-export function encodeKeyChange(message: KeyChangeInput): Uint8Array {
-  const size = sizeOfKeyChange(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeKeyChange(buffer, size, message))
 }
 
 export const KeyChange_Kind = {
@@ -1532,16 +1482,6 @@ export function writeSourceUser(buffer: Buffer, end: number, message: SourceUser
   return pos
 }
 
-export function decodeSourceUser(bytes: Uint8Array): SourceUser {
-  return readSourceUser(new Reader(bytes))
-}
-
-export function encodeSourceUser(message: SourceUserInput): Uint8Array {
-  const size = sizeOfSourceUser(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeSourceUser(buffer, size, message))
-}
-
 export interface SourceRole {
   readonly name: string
   readonly permissions: readonly Permission[]
@@ -1604,16 +1544,6 @@ export function writeSourceRole(buffer: Buffer, end: number, message: SourceRole
     buffer[--pos] = 0x0a
   }
   return pos
-}
-
-export function decodeSourceRole(bytes: Uint8Array): SourceRole {
-  return readSourceRole(new Reader(bytes))
-}
-
-export function encodeSourceRole(message: SourceRoleInput): Uint8Array {
-  const size = sizeOfSourceRole(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeSourceRole(buffer, size, message))
 }
 
 export interface CompactRequest {
@@ -1898,16 +1828,6 @@ export function writeFencedSource(buffer: Buffer, end: number, message: FencedSo
   return pos
 }
 
-export function decodeFencedSource(bytes: Uint8Array): FencedSource {
-  return readFencedSource(new Reader(bytes))
-}
-
-export function encodeFencedSource(message: FencedSourceInput): Uint8Array {
-  const size = sizeOfFencedSource(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeFencedSource(buffer, size, message))
-}
-
 export interface MemberAddresses {
   readonly urls: readonly string[]
 }
@@ -1955,16 +1875,6 @@ export function writeMemberAddresses(
     }
   }
   return pos
-}
-
-export function decodeMemberAddresses(bytes: Uint8Array): MemberAddresses {
-  return readMemberAddresses(new Reader(bytes))
-}
-
-export function encodeMemberAddresses(message: MemberAddressesInput): Uint8Array {
-  const size = sizeOfMemberAddresses(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeMemberAddresses(buffer, size, message))
 }
 
 export type ReleaseLeasesRequest = Readonly<Record<never, never>>
@@ -2186,6 +2096,3 @@ export function encodePromotionLine(message: PromotionLineInput): Uint8Array {
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writePromotionLine(buffer, size, message))
 }
-
-/** The names of the package's services. */
-export const SERVICES = ['standbypb.Standby', 'standbypb.Promotion'] as const

@@ -321,16 +321,6 @@ export function writeFolderSizes(buffer: Buffer, end: number, message: FolderSiz
   return pos
 }
 
-export function decodeFolderSizes(bytes: Uint8Array): FolderSizes {
-  return readFolderSizes(new Reader(bytes))
-}
-
-export function encodeFolderSizes(message: FolderSizesInput): Uint8Array {
-  const size = sizeOfFolderSizes(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeFolderSizes(buffer, size, message))
-}
-
 export interface EntrySize {
   readonly key: Key
   readonly isFolder: boolean
@@ -436,16 +426,6 @@ export function writeEntrySize(buffer: Buffer, end: number, message: EntrySizeIn
     buffer[--pos] = 0x0a
   }
   return pos
-}
-
-export function decodeEntrySize(bytes: Uint8Array): EntrySize {
-  return readEntrySize(new Reader(bytes))
-}
-
-export function encodeEntrySize(message: EntrySizeInput): Uint8Array {
-  const size = sizeOfEntrySize(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeEntrySize(buffer, size, message))
 }
 
 export type QuotasRequest = Readonly<Record<never, never>>
@@ -651,16 +631,6 @@ export function writeQuotaUse(buffer: Buffer, end: number, message: QuotaUseInpu
   return pos
 }
 
-export function decodeQuotaUse(bytes: Uint8Array): QuotaUse {
-  return readQuotaUse(new Reader(bytes))
-}
-
-export function encodeQuotaUse(message: QuotaUseInput): Uint8Array {
-  const size = sizeOfQuotaUse(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeQuotaUse(buffer, size, message))
-}
-
 export type AwaitQuotasRequest = Readonly<Record<never, never>>
 
 export type AwaitQuotasRequestInput = Readonly<Record<never, never>>
@@ -756,6 +726,3 @@ export function encodeAwaitQuotasResponse(message: AwaitQuotasResponseInput): Ui
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeAwaitQuotasResponse(buffer, size, message))
 }
-
-/** The names of the package's services. */
-export const SERVICES = ['usagepb.Usage'] as const

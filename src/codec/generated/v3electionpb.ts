@@ -295,16 +295,6 @@ export function writeLeaderKey(buffer: Buffer, end: number, message: LeaderKeyIn
   return pos
 }
 
-export function decodeLeaderKey(bytes: Uint8Array): LeaderKey {
-  return readLeaderKey(new Reader(bytes))
-}
-
-export function encodeLeaderKey(message: LeaderKeyInput): Uint8Array {
-  const size = sizeOfLeaderKey(message)
-  const buffer = Buffer.allocUnsafe(size)
-  return finish(buffer, writeLeaderKey(buffer, size, message))
-}
-
 export interface LeaderRequest {
   readonly name: Key
 }
@@ -696,6 +686,3 @@ export function encodeProclaimResponse(message: ProclaimResponseInput): Uint8Arr
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeProclaimResponse(buffer, size, message))
 }
-
-/** The names of the package's services. */
-export const SERVICES = ['v3electionpb.Election'] as const

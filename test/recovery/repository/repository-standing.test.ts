@@ -8,7 +8,8 @@ import { readCatalog } from '../../../src/backup/chain/catalog.ts'
 import { noteName } from '../../../src/backup/chain/timeline-names.ts'
 import type { MemberNote } from '../../../src/backup/ownership/member-notes.ts'
 import { CLAIM_TAG, NO_TAG, type RepositoryOwner } from '../../../src/backup/ownership/ownership.ts'
-import { decodeBackupReport, type BackupReport } from '../../../src/codec/generated/quoratepb.ts'
+import { readBackupReport, type BackupReport } from '../../../src/codec/generated/quoratepb.ts'
+import { NO_BYTES, Reader } from '../../../src/codec/wire.ts'
 import { standingIn, type Evidence } from '../../../src/recovery/repository/repository-standing.ts'
 import type { OtherMember, OwnFacts } from '../../../src/recovery/ports.ts'
 import type { KnownRepository } from '../../../src/server/apply/known-repositories.ts'
@@ -39,7 +40,7 @@ function note(clusterId: string, more: Partial<MemberNote> = {}): MemberNote {
 }
 
 function peer(report: Partial<BackupReport>): OtherMember {
-  const backup = { ...decodeBackupReport(new Uint8Array()), location: 'place', ...report }
+  const backup = { ...readBackupReport(new Reader(NO_BYTES)), location: 'place', ...report }
   return { name: 'b', isLeader: true, backup }
 }
 
