@@ -153,9 +153,19 @@ function fieldName(name) {
 class Module {
   #name
   #imports = new Map()
+  #firstByFields = new Map()
 
   constructor(name) {
     this.#name = name
+  }
+
+  /** Returns the module's first message with exactly these fields, which may be `message`. */
+  firstLike(message, fields) {
+    const key = JSON.stringify(
+      fields.map(({ mapping, ...field }) => [field, mapping.type, mapping.read]),
+    )
+    if (!this.#firstByFields.has(key)) this.#firstByFields.set(key, message)
+    return this.#firstByFields.get(key)
   }
 
   use(module, name) {
@@ -260,13 +270,23 @@ function serviceNamesCode(services) {
 
 function messageCode(message, module) {
   const fields = fieldsOf(message, module)
+  const first = module.firstLike(message, fields)
+  const functions =
+    first === message
+      ? [readCode(message, fields), sizeCode(message, fields), writeCode(message, fields)]
+      : [sharedCode(message, first)]
   return [
     interfaceCode(message, fields, ''),
     interfaceCode(message, fields, 'Input'),
-    readCode(message, fields),
-    sizeCode(message, fields),
-    writeCode(message, fields),
+    ...functions,
   ].join('\n')
+}
+
+/** Messages with the same fields share their functions, such as responses with only a header. */
+function sharedCode(message, first) {
+  return ['read', 'sizeOf', 'write']
+    .map((verb) => `export const ${verb}${typeName(message)} = ${verb}${typeName(first)}\n`)
+    .join('')
 }
 
 /** Returns the fields ordered by number, with the details that the generated code needs. */

@@ -2103,22 +2103,9 @@ export type SnapshotRequest = Readonly<Record<never, never>>
 
 export type SnapshotRequestInput = Readonly<Record<never, never>>
 
-export function readSnapshotRequest(reader: Reader): SnapshotRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfSnapshotRequest(_message: SnapshotRequestInput): number {
-  return 0
-}
-
-export function writeSnapshotRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: SnapshotRequestInput,
-): number {
-  return end
-}
+export const readSnapshotRequest = readHashRequest
+export const sizeOfSnapshotRequest = sizeOfHashRequest
+export const writeSnapshotRequest = writeHashRequest
 
 export function decodeSnapshotRequest(bytes: Uint8Array): SnapshotRequest {
   return readSnapshotRequest(new Reader(bytes))
@@ -2539,22 +2526,9 @@ export type WatchProgressRequest = Readonly<Record<never, never>>
 
 export type WatchProgressRequestInput = Readonly<Record<never, never>>
 
-export function readWatchProgressRequest(reader: Reader): WatchProgressRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfWatchProgressRequest(_message: WatchProgressRequestInput): number {
-  return 0
-}
-
-export function writeWatchProgressRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: WatchProgressRequestInput,
-): number {
-  return end
-}
+export const readWatchProgressRequest = readHashRequest
+export const sizeOfWatchProgressRequest = sizeOfHashRequest
+export const writeWatchProgressRequest = writeHashRequest
 
 export interface WatchResponse {
   readonly header: ResponseHeader | undefined
@@ -2954,49 +2928,9 @@ export interface LeaseRevokeResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readLeaseRevokeResponse(reader: Reader): LeaseRevokeResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfLeaseRevokeResponse(message: LeaseRevokeResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeLeaseRevokeResponse(
-  buffer: Buffer,
-  end: number,
-  message: LeaseRevokeResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readLeaseRevokeResponse = readCompactionResponse
+export const sizeOfLeaseRevokeResponse = sizeOfCompactionResponse
+export const writeLeaseRevokeResponse = writeCompactionResponse
 
 export function decodeLeaseRevokeResponse(bytes: Uint8Array): LeaseRevokeResponse {
   return readLeaseRevokeResponse(new Reader(bytes))
@@ -3140,49 +3074,9 @@ export interface LeaseCheckpointResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readLeaseCheckpointResponse(reader: Reader): LeaseCheckpointResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfLeaseCheckpointResponse(message: LeaseCheckpointResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeLeaseCheckpointResponse(
-  buffer: Buffer,
-  end: number,
-  message: LeaseCheckpointResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readLeaseCheckpointResponse = readCompactionResponse
+export const sizeOfLeaseCheckpointResponse = sizeOfCompactionResponse
+export const writeLeaseCheckpointResponse = writeCompactionResponse
 
 export function decodeLeaseCheckpointResponse(bytes: Uint8Array): LeaseCheckpointResponse {
   return readLeaseCheckpointResponse(new Reader(bytes))
@@ -3202,43 +3096,9 @@ export interface LeaseKeepAliveRequestInput {
   id?: bigint | undefined
 }
 
-export function readLeaseKeepAliveRequest(reader: Reader): LeaseKeepAliveRequest {
-  let id = 0n
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x08:
-        id = reader.bigint()
-        break
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { id }
-}
-
-export function sizeOfLeaseKeepAliveRequest(message: LeaseKeepAliveRequestInput): number {
-  const { id } = message
-  let size = 0
-  if (id !== undefined && id !== 0n) {
-    size += 1 + sizeOfBigint(id)
-  }
-  return size
-}
-
-export function writeLeaseKeepAliveRequest(
-  buffer: Buffer,
-  end: number,
-  message: LeaseKeepAliveRequestInput,
-): number {
-  const { id } = message
-  let pos = end
-  if (id !== undefined && id !== 0n) {
-    pos = writeBigint(buffer, pos, id)
-    buffer[--pos] = 0x08
-  }
-  return pos
-}
+export const readLeaseKeepAliveRequest = readLeaseRevokeRequest
+export const sizeOfLeaseKeepAliveRequest = sizeOfLeaseRevokeRequest
+export const writeLeaseKeepAliveRequest = writeLeaseRevokeRequest
 
 export function decodeLeaseKeepAliveRequest(bytes: Uint8Array): LeaseKeepAliveRequest {
   return readLeaseKeepAliveRequest(new Reader(bytes))
@@ -3528,22 +3388,9 @@ export type LeaseLeasesRequest = Readonly<Record<never, never>>
 
 export type LeaseLeasesRequestInput = Readonly<Record<never, never>>
 
-export function readLeaseLeasesRequest(reader: Reader): LeaseLeasesRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfLeaseLeasesRequest(_message: LeaseLeasesRequestInput): number {
-  return 0
-}
-
-export function writeLeaseLeasesRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: LeaseLeasesRequestInput,
-): number {
-  return end
-}
+export const readLeaseLeasesRequest = readHashRequest
+export const sizeOfLeaseLeasesRequest = sizeOfHashRequest
+export const writeLeaseLeasesRequest = writeHashRequest
 
 export function decodeLeaseLeasesRequest(bytes: Uint8Array): LeaseLeasesRequest {
   return readLeaseLeasesRequest(new Reader(bytes))
@@ -3563,39 +3410,9 @@ export interface LeaseStatusInput {
   id?: bigint | undefined
 }
 
-export function readLeaseStatus(reader: Reader): LeaseStatus {
-  let id = 0n
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x08:
-        id = reader.bigint()
-        break
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { id }
-}
-
-export function sizeOfLeaseStatus(message: LeaseStatusInput): number {
-  const { id } = message
-  let size = 0
-  if (id !== undefined && id !== 0n) {
-    size += 1 + sizeOfBigint(id)
-  }
-  return size
-}
-
-export function writeLeaseStatus(buffer: Buffer, end: number, message: LeaseStatusInput): number {
-  const { id } = message
-  let pos = end
-  if (id !== undefined && id !== 0n) {
-    pos = writeBigint(buffer, pos, id)
-    buffer[--pos] = 0x08
-  }
-  return pos
-}
+export const readLeaseStatus = readLeaseRevokeRequest
+export const sizeOfLeaseStatus = sizeOfLeaseRevokeRequest
+export const writeLeaseStatus = writeLeaseRevokeRequest
 
 export interface LeaseLeasesResponse {
   readonly header: ResponseHeader | undefined
@@ -4178,69 +3995,9 @@ export interface MemberUpdateResponseInput {
   members?: readonly MemberInput[] | undefined
 }
 
-export function readMemberUpdateResponse(reader: Reader): MemberUpdateResponse {
-  let header: ResponseHeader | undefined
-  const members: Member[] = []
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      case 0x12: {
-        const outer = reader.enter()
-        members.push(readMember(reader))
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header, members }
-}
-
-export function sizeOfMemberUpdateResponse(message: MemberUpdateResponseInput): number {
-  const { header, members } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  if (members !== undefined) {
-    for (const value of members) size += 1 + sizeOfDelimited(sizeOfMember(value))
-  }
-  return size
-}
-
-export function writeMemberUpdateResponse(
-  buffer: Buffer,
-  end: number,
-  message: MemberUpdateResponseInput,
-): number {
-  const { header, members } = message
-  let pos = end
-  if (members !== undefined) {
-    for (let i = members.length - 1; i >= 0; i--) {
-      const value = members[i]!
-      {
-        const start = writeMember(buffer, pos, value)
-        pos = writeLength(buffer, start, pos - start)
-        buffer[--pos] = 0x12
-      }
-    }
-  }
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readMemberUpdateResponse = readMemberRemoveResponse
+export const sizeOfMemberUpdateResponse = sizeOfMemberRemoveResponse
+export const writeMemberUpdateResponse = writeMemberRemoveResponse
 
 export function decodeMemberUpdateResponse(bytes: Uint8Array): MemberUpdateResponse {
   return readMemberUpdateResponse(new Reader(bytes))
@@ -4318,69 +4075,9 @@ export interface MemberListResponseInput {
   members?: readonly MemberInput[] | undefined
 }
 
-export function readMemberListResponse(reader: Reader): MemberListResponse {
-  let header: ResponseHeader | undefined
-  const members: Member[] = []
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      case 0x12: {
-        const outer = reader.enter()
-        members.push(readMember(reader))
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header, members }
-}
-
-export function sizeOfMemberListResponse(message: MemberListResponseInput): number {
-  const { header, members } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  if (members !== undefined) {
-    for (const value of members) size += 1 + sizeOfDelimited(sizeOfMember(value))
-  }
-  return size
-}
-
-export function writeMemberListResponse(
-  buffer: Buffer,
-  end: number,
-  message: MemberListResponseInput,
-): number {
-  const { header, members } = message
-  let pos = end
-  if (members !== undefined) {
-    for (let i = members.length - 1; i >= 0; i--) {
-      const value = members[i]!
-      {
-        const start = writeMember(buffer, pos, value)
-        pos = writeLength(buffer, start, pos - start)
-        buffer[--pos] = 0x12
-      }
-    }
-  }
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readMemberListResponse = readMemberRemoveResponse
+export const sizeOfMemberListResponse = sizeOfMemberRemoveResponse
+export const writeMemberListResponse = writeMemberRemoveResponse
 
 export function decodeMemberListResponse(bytes: Uint8Array): MemberListResponse {
   return readMemberListResponse(new Reader(bytes))
@@ -4400,43 +4097,9 @@ export interface MemberPromoteRequestInput {
   id?: string | undefined
 }
 
-export function readMemberPromoteRequest(reader: Reader): MemberPromoteRequest {
-  let id = ''
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x08:
-        id = reader.hexId()
-        break
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { id }
-}
-
-export function sizeOfMemberPromoteRequest(message: MemberPromoteRequestInput): number {
-  const { id } = message
-  let size = 0
-  if (id !== undefined && !isNoId(id)) {
-    size += 1 + sizeOfHexId(id)
-  }
-  return size
-}
-
-export function writeMemberPromoteRequest(
-  buffer: Buffer,
-  end: number,
-  message: MemberPromoteRequestInput,
-): number {
-  const { id } = message
-  let pos = end
-  if (id !== undefined && !isNoId(id)) {
-    pos = writeHexId(buffer, pos, id)
-    buffer[--pos] = 0x08
-  }
-  return pos
-}
+export const readMemberPromoteRequest = readMemberRemoveRequest
+export const sizeOfMemberPromoteRequest = sizeOfMemberRemoveRequest
+export const writeMemberPromoteRequest = writeMemberRemoveRequest
 
 export function decodeMemberPromoteRequest(bytes: Uint8Array): MemberPromoteRequest {
   return readMemberPromoteRequest(new Reader(bytes))
@@ -4458,69 +4121,9 @@ export interface MemberPromoteResponseInput {
   members?: readonly MemberInput[] | undefined
 }
 
-export function readMemberPromoteResponse(reader: Reader): MemberPromoteResponse {
-  let header: ResponseHeader | undefined
-  const members: Member[] = []
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      case 0x12: {
-        const outer = reader.enter()
-        members.push(readMember(reader))
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header, members }
-}
-
-export function sizeOfMemberPromoteResponse(message: MemberPromoteResponseInput): number {
-  const { header, members } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  if (members !== undefined) {
-    for (const value of members) size += 1 + sizeOfDelimited(sizeOfMember(value))
-  }
-  return size
-}
-
-export function writeMemberPromoteResponse(
-  buffer: Buffer,
-  end: number,
-  message: MemberPromoteResponseInput,
-): number {
-  const { header, members } = message
-  let pos = end
-  if (members !== undefined) {
-    for (let i = members.length - 1; i >= 0; i--) {
-      const value = members[i]!
-      {
-        const start = writeMember(buffer, pos, value)
-        pos = writeLength(buffer, start, pos - start)
-        buffer[--pos] = 0x12
-      }
-    }
-  }
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readMemberPromoteResponse = readMemberRemoveResponse
+export const sizeOfMemberPromoteResponse = sizeOfMemberRemoveResponse
+export const writeMemberPromoteResponse = writeMemberRemoveResponse
 
 export function decodeMemberPromoteResponse(bytes: Uint8Array): MemberPromoteResponse {
   return readMemberPromoteResponse(new Reader(bytes))
@@ -4536,22 +4139,9 @@ export type DefragmentRequest = Readonly<Record<never, never>>
 
 export type DefragmentRequestInput = Readonly<Record<never, never>>
 
-export function readDefragmentRequest(reader: Reader): DefragmentRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfDefragmentRequest(_message: DefragmentRequestInput): number {
-  return 0
-}
-
-export function writeDefragmentRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: DefragmentRequestInput,
-): number {
-  return end
-}
+export const readDefragmentRequest = readHashRequest
+export const sizeOfDefragmentRequest = sizeOfHashRequest
+export const writeDefragmentRequest = writeHashRequest
 
 export function decodeDefragmentRequest(bytes: Uint8Array): DefragmentRequest {
   return readDefragmentRequest(new Reader(bytes))
@@ -4571,49 +4161,9 @@ export interface DefragmentResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readDefragmentResponse(reader: Reader): DefragmentResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfDefragmentResponse(message: DefragmentResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeDefragmentResponse(
-  buffer: Buffer,
-  end: number,
-  message: DefragmentResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readDefragmentResponse = readCompactionResponse
+export const sizeOfDefragmentResponse = sizeOfCompactionResponse
+export const writeDefragmentResponse = writeCompactionResponse
 
 export function decodeDefragmentResponse(bytes: Uint8Array): DefragmentResponse {
   return readDefragmentResponse(new Reader(bytes))
@@ -4689,49 +4239,9 @@ export interface MoveLeaderResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readMoveLeaderResponse(reader: Reader): MoveLeaderResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfMoveLeaderResponse(message: MoveLeaderResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeMoveLeaderResponse(
-  buffer: Buffer,
-  end: number,
-  message: MoveLeaderResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readMoveLeaderResponse = readCompactionResponse
+export const sizeOfMoveLeaderResponse = sizeOfCompactionResponse
+export const writeMoveLeaderResponse = writeCompactionResponse
 
 export function decodeMoveLeaderResponse(bytes: Uint8Array): MoveLeaderResponse {
   return readMoveLeaderResponse(new Reader(bytes))
@@ -5202,22 +4712,9 @@ export type StatusRequest = Readonly<Record<never, never>>
 
 export type StatusRequestInput = Readonly<Record<never, never>>
 
-export function readStatusRequest(reader: Reader): StatusRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfStatusRequest(_message: StatusRequestInput): number {
-  return 0
-}
-
-export function writeStatusRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: StatusRequestInput,
-): number {
-  return end
-}
+export const readStatusRequest = readHashRequest
+export const sizeOfStatusRequest = sizeOfHashRequest
+export const writeStatusRequest = writeHashRequest
 
 export function decodeStatusRequest(bytes: Uint8Array): StatusRequest {
   return readStatusRequest(new Reader(bytes))
@@ -5603,22 +5100,9 @@ export type AuthEnableRequest = Readonly<Record<never, never>>
 
 export type AuthEnableRequestInput = Readonly<Record<never, never>>
 
-export function readAuthEnableRequest(reader: Reader): AuthEnableRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfAuthEnableRequest(_message: AuthEnableRequestInput): number {
-  return 0
-}
-
-export function writeAuthEnableRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: AuthEnableRequestInput,
-): number {
-  return end
-}
+export const readAuthEnableRequest = readHashRequest
+export const sizeOfAuthEnableRequest = sizeOfHashRequest
+export const writeAuthEnableRequest = writeHashRequest
 
 export function decodeAuthEnableRequest(bytes: Uint8Array): AuthEnableRequest {
   return readAuthEnableRequest(new Reader(bytes))
@@ -5634,22 +5118,9 @@ export type AuthDisableRequest = Readonly<Record<never, never>>
 
 export type AuthDisableRequestInput = Readonly<Record<never, never>>
 
-export function readAuthDisableRequest(reader: Reader): AuthDisableRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfAuthDisableRequest(_message: AuthDisableRequestInput): number {
-  return 0
-}
-
-export function writeAuthDisableRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: AuthDisableRequestInput,
-): number {
-  return end
-}
+export const readAuthDisableRequest = readHashRequest
+export const sizeOfAuthDisableRequest = sizeOfHashRequest
+export const writeAuthDisableRequest = writeHashRequest
 
 export function decodeAuthDisableRequest(bytes: Uint8Array): AuthDisableRequest {
   return readAuthDisableRequest(new Reader(bytes))
@@ -5665,22 +5136,9 @@ export type AuthStatusRequest = Readonly<Record<never, never>>
 
 export type AuthStatusRequestInput = Readonly<Record<never, never>>
 
-export function readAuthStatusRequest(reader: Reader): AuthStatusRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfAuthStatusRequest(_message: AuthStatusRequestInput): number {
-  return 0
-}
-
-export function writeAuthStatusRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: AuthStatusRequestInput,
-): number {
-  return end
-}
+export const readAuthStatusRequest = readHashRequest
+export const sizeOfAuthStatusRequest = sizeOfHashRequest
+export const writeAuthStatusRequest = writeHashRequest
 
 export function decodeAuthStatusRequest(bytes: Uint8Array): AuthStatusRequest {
   return readAuthStatusRequest(new Reader(bytes))
@@ -5926,43 +5384,9 @@ export interface AuthUserDeleteRequestInput {
   name?: string | undefined
 }
 
-export function readAuthUserDeleteRequest(reader: Reader): AuthUserDeleteRequest {
-  let name = ''
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a:
-        name = reader.string()
-        break
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { name }
-}
-
-export function sizeOfAuthUserDeleteRequest(message: AuthUserDeleteRequestInput): number {
-  const { name } = message
-  let size = 0
-  if (name !== undefined && name.length !== 0) {
-    size += 1 + sizeOfString(name)
-  }
-  return size
-}
-
-export function writeAuthUserDeleteRequest(
-  buffer: Buffer,
-  end: number,
-  message: AuthUserDeleteRequestInput,
-): number {
-  const { name } = message
-  let pos = end
-  if (name !== undefined && name.length !== 0) {
-    pos = writeString(buffer, pos, name)
-    buffer[--pos] = 0x0a
-  }
-  return pos
-}
+export const readAuthUserDeleteRequest = readAuthUserGetRequest
+export const sizeOfAuthUserDeleteRequest = sizeOfAuthUserGetRequest
+export const writeAuthUserDeleteRequest = writeAuthUserGetRequest
 
 export function decodeAuthUserDeleteRequest(bytes: Uint8Array): AuthUserDeleteRequest {
   return readAuthUserDeleteRequest(new Reader(bytes))
@@ -6210,43 +5634,9 @@ export interface AuthRoleAddRequestInput {
   name?: string | undefined
 }
 
-export function readAuthRoleAddRequest(reader: Reader): AuthRoleAddRequest {
-  let name = ''
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a:
-        name = reader.string()
-        break
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { name }
-}
-
-export function sizeOfAuthRoleAddRequest(message: AuthRoleAddRequestInput): number {
-  const { name } = message
-  let size = 0
-  if (name !== undefined && name.length !== 0) {
-    size += 1 + sizeOfString(name)
-  }
-  return size
-}
-
-export function writeAuthRoleAddRequest(
-  buffer: Buffer,
-  end: number,
-  message: AuthRoleAddRequestInput,
-): number {
-  const { name } = message
-  let pos = end
-  if (name !== undefined && name.length !== 0) {
-    pos = writeString(buffer, pos, name)
-    buffer[--pos] = 0x0a
-  }
-  return pos
-}
+export const readAuthRoleAddRequest = readAuthUserGetRequest
+export const sizeOfAuthRoleAddRequest = sizeOfAuthUserGetRequest
+export const writeAuthRoleAddRequest = writeAuthUserGetRequest
 
 export function decodeAuthRoleAddRequest(bytes: Uint8Array): AuthRoleAddRequest {
   return readAuthRoleAddRequest(new Reader(bytes))
@@ -6318,22 +5708,9 @@ export type AuthUserListRequest = Readonly<Record<never, never>>
 
 export type AuthUserListRequestInput = Readonly<Record<never, never>>
 
-export function readAuthUserListRequest(reader: Reader): AuthUserListRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfAuthUserListRequest(_message: AuthUserListRequestInput): number {
-  return 0
-}
-
-export function writeAuthUserListRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: AuthUserListRequestInput,
-): number {
-  return end
-}
+export const readAuthUserListRequest = readHashRequest
+export const sizeOfAuthUserListRequest = sizeOfHashRequest
+export const writeAuthUserListRequest = writeHashRequest
 
 export function decodeAuthUserListRequest(bytes: Uint8Array): AuthUserListRequest {
   return readAuthUserListRequest(new Reader(bytes))
@@ -6349,22 +5726,9 @@ export type AuthRoleListRequest = Readonly<Record<never, never>>
 
 export type AuthRoleListRequestInput = Readonly<Record<never, never>>
 
-export function readAuthRoleListRequest(reader: Reader): AuthRoleListRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfAuthRoleListRequest(_message: AuthRoleListRequestInput): number {
-  return 0
-}
-
-export function writeAuthRoleListRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: AuthRoleListRequestInput,
-): number {
-  return end
-}
+export const readAuthRoleListRequest = readHashRequest
+export const sizeOfAuthRoleListRequest = sizeOfHashRequest
+export const writeAuthRoleListRequest = writeHashRequest
 
 export function decodeAuthRoleListRequest(bytes: Uint8Array): AuthRoleListRequest {
   return readAuthRoleListRequest(new Reader(bytes))
@@ -6384,43 +5748,9 @@ export interface AuthRoleDeleteRequestInput {
   role?: string | undefined
 }
 
-export function readAuthRoleDeleteRequest(reader: Reader): AuthRoleDeleteRequest {
-  let role = ''
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a:
-        role = reader.string()
-        break
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { role }
-}
-
-export function sizeOfAuthRoleDeleteRequest(message: AuthRoleDeleteRequestInput): number {
-  const { role } = message
-  let size = 0
-  if (role !== undefined && role.length !== 0) {
-    size += 1 + sizeOfString(role)
-  }
-  return size
-}
-
-export function writeAuthRoleDeleteRequest(
-  buffer: Buffer,
-  end: number,
-  message: AuthRoleDeleteRequestInput,
-): number {
-  const { role } = message
-  let pos = end
-  if (role !== undefined && role.length !== 0) {
-    pos = writeString(buffer, pos, role)
-    buffer[--pos] = 0x0a
-  }
-  return pos
-}
+export const readAuthRoleDeleteRequest = readAuthRoleGetRequest
+export const sizeOfAuthRoleDeleteRequest = sizeOfAuthRoleGetRequest
+export const writeAuthRoleDeleteRequest = writeAuthRoleGetRequest
 
 export function decodeAuthRoleDeleteRequest(bytes: Uint8Array): AuthRoleDeleteRequest {
   return readAuthRoleDeleteRequest(new Reader(bytes))
@@ -6611,49 +5941,9 @@ export interface AuthEnableResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readAuthEnableResponse(reader: Reader): AuthEnableResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfAuthEnableResponse(message: AuthEnableResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeAuthEnableResponse(
-  buffer: Buffer,
-  end: number,
-  message: AuthEnableResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readAuthEnableResponse = readCompactionResponse
+export const sizeOfAuthEnableResponse = sizeOfCompactionResponse
+export const writeAuthEnableResponse = writeCompactionResponse
 
 export function decodeAuthEnableResponse(bytes: Uint8Array): AuthEnableResponse {
   return readAuthEnableResponse(new Reader(bytes))
@@ -6673,49 +5963,9 @@ export interface AuthDisableResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readAuthDisableResponse(reader: Reader): AuthDisableResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfAuthDisableResponse(message: AuthDisableResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeAuthDisableResponse(
-  buffer: Buffer,
-  end: number,
-  message: AuthDisableResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readAuthDisableResponse = readCompactionResponse
+export const sizeOfAuthDisableResponse = sizeOfCompactionResponse
+export const writeAuthDisableResponse = writeCompactionResponse
 
 export function decodeAuthDisableResponse(bytes: Uint8Array): AuthDisableResponse {
   return readAuthDisableResponse(new Reader(bytes))
@@ -6898,49 +6148,9 @@ export interface AuthUserAddResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readAuthUserAddResponse(reader: Reader): AuthUserAddResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfAuthUserAddResponse(message: AuthUserAddResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeAuthUserAddResponse(
-  buffer: Buffer,
-  end: number,
-  message: AuthUserAddResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readAuthUserAddResponse = readCompactionResponse
+export const sizeOfAuthUserAddResponse = sizeOfCompactionResponse
+export const writeAuthUserAddResponse = writeCompactionResponse
 
 export function decodeAuthUserAddResponse(bytes: Uint8Array): AuthUserAddResponse {
   return readAuthUserAddResponse(new Reader(bytes))
@@ -7038,49 +6248,9 @@ export interface AuthUserDeleteResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readAuthUserDeleteResponse(reader: Reader): AuthUserDeleteResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfAuthUserDeleteResponse(message: AuthUserDeleteResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeAuthUserDeleteResponse(
-  buffer: Buffer,
-  end: number,
-  message: AuthUserDeleteResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readAuthUserDeleteResponse = readCompactionResponse
+export const sizeOfAuthUserDeleteResponse = sizeOfCompactionResponse
+export const writeAuthUserDeleteResponse = writeCompactionResponse
 
 export function decodeAuthUserDeleteResponse(bytes: Uint8Array): AuthUserDeleteResponse {
   return readAuthUserDeleteResponse(new Reader(bytes))
@@ -7100,51 +6270,9 @@ export interface AuthUserChangePasswordResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readAuthUserChangePasswordResponse(reader: Reader): AuthUserChangePasswordResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfAuthUserChangePasswordResponse(
-  message: AuthUserChangePasswordResponseInput,
-): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeAuthUserChangePasswordResponse(
-  buffer: Buffer,
-  end: number,
-  message: AuthUserChangePasswordResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readAuthUserChangePasswordResponse = readCompactionResponse
+export const sizeOfAuthUserChangePasswordResponse = sizeOfCompactionResponse
+export const writeAuthUserChangePasswordResponse = writeCompactionResponse
 
 export function decodeAuthUserChangePasswordResponse(
   bytes: Uint8Array,
@@ -7168,49 +6296,9 @@ export interface AuthUserGrantRoleResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readAuthUserGrantRoleResponse(reader: Reader): AuthUserGrantRoleResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfAuthUserGrantRoleResponse(message: AuthUserGrantRoleResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeAuthUserGrantRoleResponse(
-  buffer: Buffer,
-  end: number,
-  message: AuthUserGrantRoleResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readAuthUserGrantRoleResponse = readCompactionResponse
+export const sizeOfAuthUserGrantRoleResponse = sizeOfCompactionResponse
+export const writeAuthUserGrantRoleResponse = writeCompactionResponse
 
 export function decodeAuthUserGrantRoleResponse(bytes: Uint8Array): AuthUserGrantRoleResponse {
   return readAuthUserGrantRoleResponse(new Reader(bytes))
@@ -7232,49 +6320,9 @@ export interface AuthUserRevokeRoleResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readAuthUserRevokeRoleResponse(reader: Reader): AuthUserRevokeRoleResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfAuthUserRevokeRoleResponse(message: AuthUserRevokeRoleResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeAuthUserRevokeRoleResponse(
-  buffer: Buffer,
-  end: number,
-  message: AuthUserRevokeRoleResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readAuthUserRevokeRoleResponse = readCompactionResponse
+export const sizeOfAuthUserRevokeRoleResponse = sizeOfCompactionResponse
+export const writeAuthUserRevokeRoleResponse = writeCompactionResponse
 
 export function decodeAuthUserRevokeRoleResponse(bytes: Uint8Array): AuthUserRevokeRoleResponse {
   return readAuthUserRevokeRoleResponse(new Reader(bytes))
@@ -7296,49 +6344,9 @@ export interface AuthRoleAddResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readAuthRoleAddResponse(reader: Reader): AuthRoleAddResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfAuthRoleAddResponse(message: AuthRoleAddResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeAuthRoleAddResponse(
-  buffer: Buffer,
-  end: number,
-  message: AuthRoleAddResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readAuthRoleAddResponse = readCompactionResponse
+export const sizeOfAuthRoleAddResponse = sizeOfCompactionResponse
+export const writeAuthRoleAddResponse = writeCompactionResponse
 
 export function decodeAuthRoleAddResponse(bytes: Uint8Array): AuthRoleAddResponse {
   return readAuthRoleAddResponse(new Reader(bytes))
@@ -7444,63 +6452,9 @@ export interface AuthRoleListResponseInput {
   roles?: readonly string[] | undefined
 }
 
-export function readAuthRoleListResponse(reader: Reader): AuthRoleListResponse {
-  let header: ResponseHeader | undefined
-  const roles: string[] = []
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      case 0x12:
-        roles.push(reader.string())
-        break
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header, roles }
-}
-
-export function sizeOfAuthRoleListResponse(message: AuthRoleListResponseInput): number {
-  const { header, roles } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  if (roles !== undefined) {
-    for (const value of roles) size += 1 + sizeOfString(value)
-  }
-  return size
-}
-
-export function writeAuthRoleListResponse(
-  buffer: Buffer,
-  end: number,
-  message: AuthRoleListResponseInput,
-): number {
-  const { header, roles } = message
-  let pos = end
-  if (roles !== undefined) {
-    for (let i = roles.length - 1; i >= 0; i--) {
-      const value = roles[i]!
-      pos = writeString(buffer, pos, value)
-      buffer[--pos] = 0x12
-    }
-  }
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readAuthRoleListResponse = readAuthUserGetResponse
+export const sizeOfAuthRoleListResponse = sizeOfAuthUserGetResponse
+export const writeAuthRoleListResponse = writeAuthUserGetResponse
 
 export function decodeAuthRoleListResponse(bytes: Uint8Array): AuthRoleListResponse {
   return readAuthRoleListResponse(new Reader(bytes))
@@ -7598,49 +6552,9 @@ export interface AuthRoleDeleteResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readAuthRoleDeleteResponse(reader: Reader): AuthRoleDeleteResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfAuthRoleDeleteResponse(message: AuthRoleDeleteResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeAuthRoleDeleteResponse(
-  buffer: Buffer,
-  end: number,
-  message: AuthRoleDeleteResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readAuthRoleDeleteResponse = readCompactionResponse
+export const sizeOfAuthRoleDeleteResponse = sizeOfCompactionResponse
+export const writeAuthRoleDeleteResponse = writeCompactionResponse
 
 export function decodeAuthRoleDeleteResponse(bytes: Uint8Array): AuthRoleDeleteResponse {
   return readAuthRoleDeleteResponse(new Reader(bytes))
@@ -7660,53 +6574,9 @@ export interface AuthRoleGrantPermissionResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readAuthRoleGrantPermissionResponse(
-  reader: Reader,
-): AuthRoleGrantPermissionResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfAuthRoleGrantPermissionResponse(
-  message: AuthRoleGrantPermissionResponseInput,
-): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeAuthRoleGrantPermissionResponse(
-  buffer: Buffer,
-  end: number,
-  message: AuthRoleGrantPermissionResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readAuthRoleGrantPermissionResponse = readCompactionResponse
+export const sizeOfAuthRoleGrantPermissionResponse = sizeOfCompactionResponse
+export const writeAuthRoleGrantPermissionResponse = writeCompactionResponse
 
 export function decodeAuthRoleGrantPermissionResponse(
   bytes: Uint8Array,
@@ -7730,53 +6600,9 @@ export interface AuthRoleRevokePermissionResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readAuthRoleRevokePermissionResponse(
-  reader: Reader,
-): AuthRoleRevokePermissionResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfAuthRoleRevokePermissionResponse(
-  message: AuthRoleRevokePermissionResponseInput,
-): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeAuthRoleRevokePermissionResponse(
-  buffer: Buffer,
-  end: number,
-  message: AuthRoleRevokePermissionResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readAuthRoleRevokePermissionResponse = readCompactionResponse
+export const sizeOfAuthRoleRevokePermissionResponse = sizeOfCompactionResponse
+export const writeAuthRoleRevokePermissionResponse = writeCompactionResponse
 
 export function decodeAuthRoleRevokePermissionResponse(
   bytes: Uint8Array,

@@ -674,22 +674,9 @@ export type LogoutResponse = Readonly<Record<never, never>>
 
 export type LogoutResponseInput = Readonly<Record<never, never>>
 
-export function readLogoutResponse(reader: Reader): LogoutResponse {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfLogoutResponse(_message: LogoutResponseInput): number {
-  return 0
-}
-
-export function writeLogoutResponse(
-  _buffer: Buffer,
-  end: number,
-  _message: LogoutResponseInput,
-): number {
-  return end
-}
+export const readLogoutResponse = readIssuersRequest
+export const sizeOfLogoutResponse = sizeOfIssuersRequest
+export const writeLogoutResponse = writeIssuersRequest
 
 export function decodeLogoutResponse(bytes: Uint8Array): LogoutResponse {
   return readLogoutResponse(new Reader(bytes))
@@ -787,22 +774,9 @@ export type OwnPasswordResponse = Readonly<Record<never, never>>
 
 export type OwnPasswordResponseInput = Readonly<Record<never, never>>
 
-export function readOwnPasswordResponse(reader: Reader): OwnPasswordResponse {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfOwnPasswordResponse(_message: OwnPasswordResponseInput): number {
-  return 0
-}
-
-export function writeOwnPasswordResponse(
-  _buffer: Buffer,
-  end: number,
-  _message: OwnPasswordResponseInput,
-): number {
-  return end
-}
+export const readOwnPasswordResponse = readIssuersRequest
+export const sizeOfOwnPasswordResponse = sizeOfIssuersRequest
+export const writeOwnPasswordResponse = writeIssuersRequest
 
 export function decodeOwnPasswordResponse(bytes: Uint8Array): OwnPasswordResponse {
   return readOwnPasswordResponse(new Reader(bytes))
@@ -818,22 +792,9 @@ export type PasswordlessRequest = Readonly<Record<never, never>>
 
 export type PasswordlessRequestInput = Readonly<Record<never, never>>
 
-export function readPasswordlessRequest(reader: Reader): PasswordlessRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfPasswordlessRequest(_message: PasswordlessRequestInput): number {
-  return 0
-}
-
-export function writePasswordlessRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: PasswordlessRequestInput,
-): number {
-  return end
-}
+export const readPasswordlessRequest = readIssuersRequest
+export const sizeOfPasswordlessRequest = sizeOfIssuersRequest
+export const writePasswordlessRequest = writeIssuersRequest
 
 export function decodePasswordlessRequest(bytes: Uint8Array): PasswordlessRequest {
   return readPasswordlessRequest(new Reader(bytes))

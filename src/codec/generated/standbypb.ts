@@ -1881,22 +1881,9 @@ export type ReleaseLeasesRequest = Readonly<Record<never, never>>
 
 export type ReleaseLeasesRequestInput = Readonly<Record<never, never>>
 
-export function readReleaseLeasesRequest(reader: Reader): ReleaseLeasesRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfReleaseLeasesRequest(_message: ReleaseLeasesRequestInput): number {
-  return 0
-}
-
-export function writeReleaseLeasesRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: ReleaseLeasesRequestInput,
-): number {
-  return end
-}
+export const readReleaseLeasesRequest = readPrepareRequest
+export const sizeOfReleaseLeasesRequest = sizeOfPrepareRequest
+export const writeReleaseLeasesRequest = writePrepareRequest
 
 export function decodeReleaseLeasesRequest(bytes: Uint8Array): ReleaseLeasesRequest {
   return readReleaseLeasesRequest(new Reader(bytes))

@@ -635,22 +635,9 @@ export type AwaitQuotasRequest = Readonly<Record<never, never>>
 
 export type AwaitQuotasRequestInput = Readonly<Record<never, never>>
 
-export function readAwaitQuotasRequest(reader: Reader): AwaitQuotasRequest {
-  while (reader.pos < reader.end) reader.skip(reader.tag())
-  return {}
-}
-
-export function sizeOfAwaitQuotasRequest(_message: AwaitQuotasRequestInput): number {
-  return 0
-}
-
-export function writeAwaitQuotasRequest(
-  _buffer: Buffer,
-  end: number,
-  _message: AwaitQuotasRequestInput,
-): number {
-  return end
-}
+export const readAwaitQuotasRequest = readQuotasRequest
+export const sizeOfAwaitQuotasRequest = sizeOfQuotasRequest
+export const writeAwaitQuotasRequest = writeQuotasRequest
 
 export function decodeAwaitQuotasRequest(bytes: Uint8Array): AwaitQuotasRequest {
   return readAwaitQuotasRequest(new Reader(bytes))

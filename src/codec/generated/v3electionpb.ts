@@ -633,49 +633,9 @@ export interface ProclaimResponseInput {
   header?: ResponseHeaderInput | undefined
 }
 
-export function readProclaimResponse(reader: Reader): ProclaimResponse {
-  let header: ResponseHeader | undefined
-  while (reader.pos < reader.end) {
-    const tag = reader.tag()
-    switch (tag) {
-      case 0x0a: {
-        const outer = reader.enter()
-        header = readResponseHeader(reader)
-        reader.leave(outer)
-        break
-      }
-      default:
-        reader.skip(tag)
-    }
-  }
-  return { header }
-}
-
-export function sizeOfProclaimResponse(message: ProclaimResponseInput): number {
-  const { header } = message
-  let size = 0
-  if (header !== undefined) {
-    size += 1 + sizeOfDelimited(sizeOfResponseHeader(header))
-  }
-  return size
-}
-
-export function writeProclaimResponse(
-  buffer: Buffer,
-  end: number,
-  message: ProclaimResponseInput,
-): number {
-  const { header } = message
-  let pos = end
-  if (header !== undefined) {
-    {
-      const start = writeResponseHeader(buffer, pos, header)
-      pos = writeLength(buffer, start, pos - start)
-      buffer[--pos] = 0x0a
-    }
-  }
-  return pos
-}
+export const readProclaimResponse = readResignResponse
+export const sizeOfProclaimResponse = sizeOfResignResponse
+export const writeProclaimResponse = writeResignResponse
 
 export function decodeProclaimResponse(bytes: Uint8Array): ProclaimResponse {
   return readProclaimResponse(new Reader(bytes))
