@@ -1,7 +1,7 @@
 /** Writes that return records wait while their client does not read its responses. */
 
 import type { ClientHttp2Stream } from 'node:http2'
-import { afterEach, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { KVService, type PutRequest } from '../../src/codec/generated/etcdserverpb.ts'
 import { encodeJson } from '../../src/codec/json-reader.ts'
 import { methodTypes } from '../../src/codec/json-types.ts'
@@ -20,12 +20,6 @@ const RECORD = Buffer.concat([Buffer.from('2a808040', 'hex'), VALUE]) // a KeyVa
 const COUNT = 30
 /** The number of calls per connection that are admitted whatever their size. */
 const ADMITTED = 8
-
-let harness: EngineHarness | undefined
-afterEach(async () => {
-  await harness?.stop()
-  harness = undefined
-})
 
 const encode = (path: string, request: object): Uint8Array =>
   encodeJson(methodTypes(path).request, JSON.stringify(request))
@@ -51,7 +45,7 @@ test.each([
     responsePool: readAheadPool(1),
   }
   const gateway = new JsonGateway([put], options)
-  harness = await EngineHarness.start(
+  const harness = await EngineHarness.start(
     (methods, given) => new Engine(methods, given),
     [put],
     options,

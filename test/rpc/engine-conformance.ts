@@ -4,7 +4,7 @@ import { compressionAlgorithms, Metadata } from '@grpc/grpc-js'
 import { once } from 'node:events'
 import { constants, type ClientHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
-import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
+import { afterAll, describe, expect, test, vi } from 'vitest'
 import { Pending } from '../../src/base/pending.ts'
 import {
   defineBidi,
@@ -44,11 +44,7 @@ export function engineConformance(
   describe(`the ${name} engine${security === 'TLS' ? ' over TLS' : ''}`, () => {
     const certificates = security === 'TLS' ? new CertificateFolder() : undefined
     afterAll(() => certificates?.remove())
-    let harness: EngineHarness | undefined
-    afterEach(async () => {
-      await harness?.stop()
-      harness = undefined
-    })
+    let harness: EngineHarness
 
     async function serve(
       methods: readonly Method[],
@@ -311,7 +307,7 @@ export function engineConformance(
         void connection.call('/test.Text/Unary', '')
         await seen.promise
         connection.close()
-        harness!.engine.close()
+        harness.engine.close()
         await cancelled.promise
       })
 
@@ -356,7 +352,7 @@ export function engineConformance(
         const connection = client()
         await connection.call('/test.Text/Unary', '')
         connection.close()
-        await harness!.listener.close(5000)
+        await harness.listener.close(5000)
         expect(isCancelled).toBe(false)
       })
     })
@@ -440,7 +436,7 @@ export function engineConformance(
             unary((text) => text),
           ]),
         )
-        const session = harness!.session()
+        const session = harness.session()
         const stream = session.request({
           ':method': 'POST',
           ':path': '/test.Text/Stream',
@@ -558,7 +554,7 @@ export function engineConformance(
             ...options,
           }),
         )
-        const session = harness!.session()
+        const session = harness.session()
         const ask = (text: string, path = PATH): ClientHttp2Stream => {
           const stream = session.request({
             ':method': 'POST',
@@ -778,7 +774,7 @@ export function engineConformance(
 
       test('a message cut short by the end of the request is an error', async () => {
         await serve([unary((text) => text)])
-        const session = harness!.session()
+        const session = harness.session()
         const request = session.request({
           ':method': 'POST',
           ':path': '/test.Text/Unary',
@@ -793,7 +789,7 @@ export function engineConformance(
 
       test('a non-gRPC request goes to the HTTP handler', async () => {
         await serve([unary((text) => text)])
-        const session = harness!.session()
+        const session = harness.session()
         const request = session.request({ ':method': 'POST', ':path': '/test.Text/Unary' })
         request.end('{}')
         const [headers] = (await once(request, 'response')) as [Record<string, string>]
@@ -829,17 +825,17 @@ export function engineConformance(
           Buffer.alloc(10_000),
         ]
         for (const bytes of garbage) {
-          const socket = harness!.socket()
+          const socket = harness.socket()
           const refused = closedOrGoaway(socket)
           socket.write(bytes)
           await refused
           stream.write(Buffer.from('between'))
           await once(stream, 'data')
         }
-        const reset = harness!.socket()
+        const reset = harness.socket()
         reset.write(PREFACE)
         await once(reset, 'data')
-        harness!.reset(reset)
+        harness.reset(reset)
         stream.write(Buffer.from('last'))
         await once(stream, 'data')
         stream.end()
@@ -865,7 +861,7 @@ export function engineConformance(
         const inFlight = client().call('/test.Text/Unary', 'in flight')
         await arrived.promise
         let isDrained = false
-        const drained = harness!.engine.drain().then(() => {
+        const drained = harness.engine.drain().then(() => {
           isDrained = true
         })
         const late = (await client().call('/test.Text/Unary', 'late')) as Status
@@ -879,8 +875,8 @@ export function engineConformance(
       test('drain closes idle connections', async () => {
         const { client } = bind(await serve([unary((text) => text)]))
         await client().call('/test.Text/Unary', '')
-        await harness!.engine.drain()
-        expect(harness!.accounts.governor.connections).toBe(0)
+        await harness.engine.drain()
+        expect(harness.accounts.governor.connections).toBe(0)
       })
 
       test('close aborts the remaining calls', async () => {
@@ -895,8 +891,8 @@ export function engineConformance(
         )
         const call = client().call('/test.Text/Unary', '')
         await arrived.promise
-        const drained = harness!.engine.drain()
-        harness!.engine.close()
+        const drained = harness.engine.drain()
+        harness.engine.close()
         await drained
         expect(((await call) as Status).code).toBe(STATUS.UNAVAILABLE)
       })

@@ -4,6 +4,7 @@ import * as grpc from '@grpc/grpc-js'
 import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2'
 import { connect, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
+import { onTestFinished } from 'vitest'
 import type { Logger } from '../../src/base/ports.ts'
 import { ClientAccounts } from '../../src/memory/client-accounts.ts'
 import type { MemoryGovernor } from '../../src/memory/governor.ts'
@@ -98,7 +99,7 @@ export class EngineHarness {
     this.accounts = records.accounts
   }
 
-  /** With `certificates`, the listener and the clients use TLS. */
+  /** Stops when the test ends. With `certificates`, the listener and the clients use TLS. */
   static async start(
     factory: EngineFactory,
     methods: readonly Method[],
@@ -152,7 +153,9 @@ export class EngineHarness {
       },
     )
     if (!result.ok) throw new Error(result.message)
-    return new EngineHarness(engine, result.listener, closed, records, certificates)
+    const harness = new EngineHarness(engine, result.listener, closed, records, certificates)
+    onTestFinished(() => harness.stop())
+    return harness
   }
 
   /** Returns a client with its own connection. */

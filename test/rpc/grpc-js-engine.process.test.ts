@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { defineServerStream } from '../../src/rpc/engine.ts'
 import { GrpcJsEngine } from '../../src/rpc/grpc-js-engine.ts'
 import { engineConformance } from './engine-conformance.ts'
@@ -27,7 +27,6 @@ test('messages that a stream sends together share their frames', async () => {
     (all, options) => new GrpcJsEngine(all, options),
     [method],
   )
-  onTestFinished(() => harness.stop())
   const headers = { ':method': 'POST', ':path': method.path, 'content-type': 'application/grpc' }
   const call = harness.session().request(headers)
   const frames: Buffer[] = []
@@ -59,7 +58,6 @@ test.each([
     (all, options) => new GrpcJsEngine(all, options),
     [method],
   )
-  onTestFinished(() => harness.stop())
   const client = () => new RawClient(harness.socket()).greet()
   const first = client().write(...frames)
   await expect.poll(() => first.isClosed || first.blocks.length > 0).toBe(true)

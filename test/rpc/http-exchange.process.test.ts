@@ -1,7 +1,7 @@
 /** The guarantees for an HTTP handler, on every transport and engine. */
 
 import { once } from 'node:events'
-import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
+import { afterAll, describe, expect, test, vi } from 'vitest'
 import { defineUnary } from '../../src/rpc/engine.ts'
 import { GrpcJsEngine } from '../../src/rpc/grpc-js-engine.ts'
 import {
@@ -25,11 +25,7 @@ const PIECE = Buffer.alloc(64 * 1024, 'x')
 
 const certificates = new CertificateFolder()
 afterAll(() => certificates.remove())
-let harness: EngineHarness | undefined
-afterEach(async () => {
-  await harness?.stop()
-  harness = undefined
-})
+let harness: EngineHarness
 
 /** HTTP/1.1 does not depend on the engine. */
 const WIRES = [
@@ -120,7 +116,7 @@ describe.each(WIRES)('$protocol with the $engine engine', ({ protocol, engine })
       const answer = await ask(protocol, target, { method: 'HEAD', path: '/' })
       expect(answer).toMatchObject({ status: 200, body: '' })
       expect(answer.headers['content-length']).toBe('8')
-      expect(await harness!.client().call('/test.Text/Unary', 'grpc')).toBe('grpc')
+      expect(await harness.client().call('/test.Text/Unary', 'grpc')).toBe('grpc')
     })
 
     test('a large response to HEAD leaves no charge', async () => {

@@ -2,19 +2,13 @@
 
 import type { Socket } from 'node:net'
 import { text as readAll } from 'node:stream/consumers'
-import { afterEach, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { sendReply, type HttpResponse } from '../../src/rpc/http-exchange.ts'
 import type { ListenerLimits } from '../../src/rpc/listener.ts'
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import { deferred } from '../support/deferred.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
 import { EngineHarness } from './engine-harness.ts'
-
-let harness: EngineHarness | undefined
-afterEach(async () => {
-  await harness?.stop()
-  harness = undefined
-})
 
 /** More than the kernel buffers for a client that does not read. */
 const LARGE = Buffer.alloc(8 * 1024 * 1024)
@@ -46,7 +40,6 @@ async function serve(limits: Partial<ListenerLimits> = {}): Promise<Served> {
       sendReply(response, { status: 200, headers: {}, body: BODIES[target] ?? target })
     },
   )
-  harness = started
   return {
     held,
     socket: () => started.socket(),

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { text as readAll } from 'node:stream/consumers'
-import { afterEach, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import type { ConnectionLimit } from '../../src/rpc/connection-limits.ts'
 import { sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
 import type { ListenerLimits } from '../../src/rpc/listener.ts'
@@ -12,7 +12,6 @@ import { EngineHarness } from './engine-harness.ts'
 import { readBody } from './read-body.ts'
 
 let harness: EngineHarness
-afterEach(() => harness.stop())
 
 /** `/stream` echoes each chunk of the body immediately; other paths echo it when it is complete. */
 const handler: HttpHandler = (request, body, response) => {

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { Agent, get, type IncomingMessage } from 'node:http'
-import { afterEach, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { defineBidi, defineUnary } from '../../src/rpc/engine.ts'
 import { sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
 import { ClientAccounts } from '../../src/memory/client-accounts.ts'
@@ -26,11 +26,7 @@ const OFFER = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Sett
 /** So long that a test which waits for the grace period times out instead. */
 const GRACE_MS = 3_600_000
 
-let harness: EngineHarness | undefined
-afterEach(async () => {
-  await harness?.stop()
-  harness = undefined
-})
+let harness: EngineHarness
 
 async function serve(limits: Partial<ListenerLimits> = {}): Promise<EngineHarness> {
   harness = await EngineHarness.start(
@@ -75,7 +71,7 @@ test('a connection whose first bytes come one by one is recognized', async () =>
   }
   expect(await answer).toMatch(/^HTTP\/1\.1 200 OK.*GET \/slow\n/s)
 
-  const http2 = harness!.socket()
+  const http2 = harness.socket()
   const settings = once(http2, 'data')
   for (const character of 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n') {
     http2.write(character)
@@ -124,8 +120,8 @@ test('a client that sends too little to detect its protocol is closed after the 
   silent.resume()
   partial.resume()
   await Promise.all([once(silent, 'close'), once(partial, 'close')])
-  expect(harness!.closed.counts.get('handshake-timeout')).toBe(2)
-  await expect.poll(() => harness!.accounts.governor.connections).toBe(0)
+  expect(harness.closed.counts.get('handshake-timeout')).toBe(2)
+  await expect.poll(() => harness.accounts.governor.connections).toBe(0)
 })
 
 test('a connection that was recognized in time is not closed by the sniff timeout', async () => {
@@ -134,7 +130,7 @@ test('a connection that was recognized in time is not closed by the sniff timeou
   const ended = collect(stream)
   stream.write(Buffer.from('a'))
   await once(stream, 'data')
-  const other = harness!.socket()
+  const other = harness.socket()
   other.resume()
   await once(other, 'close') // the timeout has now passed
   stream.end()
@@ -149,7 +145,7 @@ test('a connection that is reset before it is recognized does not affect others'
   const other = client()
   for (let i = 0; i < 5; i++) await other.call('/test.Text/Unary', 'meanwhile it is read')
   reset.resetAndDestroy()
-  await expect.poll(() => harness!.accounts.governor.connections).toBe(1)
+  await expect.poll(() => harness.accounts.governor.connections).toBe(1)
   expect(await other.call('/test.Text/Unary', 'x')).toBe('x')
 })
 
@@ -172,10 +168,10 @@ test('connections above the limit are refused, and existing ones are served', as
     refused.resume()
     await once(refused, 'close')
   }
-  expect(harness!.log.map(({ message }) => message)).toEqual([
+  expect(harness.log.map(({ message }) => message)).toEqual([
     expect.stringMatching(/too many are open.*--max-connections.*ulimit -n/),
   ])
-  expect(harness!.closed.counts.get('max-connections')).toBe(3)
+  expect(harness.closed.counts.get('max-connections')).toBe(3)
   expect(await bodyOf(await httpGet(listener.port, '/again', keep))).toBe('GET /again\n')
   keep.destroy()
 })
@@ -231,7 +227,7 @@ test('close ends idle and undecided connections immediately', async () => {
   const undecided = socket()
   await once(undecided, 'connect')
   await listener.close(GRACE_MS)
-  expect(harness!.accounts.governor.connections).toBe(0)
+  expect(harness.accounts.governor.connections).toBe(0)
   keep.destroy()
 })
 

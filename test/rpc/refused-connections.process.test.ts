@@ -1,6 +1,6 @@
 /** A refused client learns the reason in every protocol. */
 
-import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
+import { afterAll, describe, expect, test, vi } from 'vitest'
 import { Dialer } from '../../src/client/transport/dial.ts'
 import type { DialOptions } from '../../src/client/transport/dial-options.ts'
 import type { ConnectionAccount } from '../../src/memory/connection-account.ts'
@@ -19,7 +19,6 @@ afterAll(() => certificates.remove())
 
 let harness: EngineHarness
 let member: FakeProcess
-afterEach(() => harness.stop())
 
 /** Starts a member on which the client's application is over its share. */
 async function start(tls?: CertificateFolder): Promise<void> {

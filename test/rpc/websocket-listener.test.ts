@@ -2,7 +2,7 @@
 
 import { on, once } from 'node:events'
 import { WebSocket } from 'ws'
-import { afterEach, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import {
   sendReplyIfRoom,
   sendReply,
@@ -14,11 +14,7 @@ import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import { deferred } from '../support/deferred.ts'
 import { EngineHarness } from './engine-harness.ts'
 
-let harness: EngineHarness | undefined
-afterEach(async () => {
-  await harness?.stop()
-  harness = undefined
-})
+let harness: EngineHarness
 
 async function serve(handler: HttpHandler): Promise<void> {
   const newEngine = (...[methods, options]: ConstructorParameters<typeof NativeEngine>) =>
@@ -28,7 +24,7 @@ async function serve(handler: HttpHandler): Promise<void> {
 
 async function open(handler: HttpHandler, ...more: [string[]?, object?]): Promise<WebSocket> {
   await serve(handler)
-  return new WebSocket(`ws://127.0.0.1:${harness!.listener.port}/talk`, ...more)
+  return new WebSocket(`ws://127.0.0.1:${harness.listener.port}/talk`, ...more)
 }
 
 test('a WebSocket opens before any message, and preserves message boundaries', async () => {
@@ -71,7 +67,7 @@ test('a large response in place of the upgrade ends, and releases its charge', a
     )
     asked.resolve(request)
   })
-  const socket = harness!.socket().resume()
+  const socket = harness.socket().resume()
   socket.write('GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n')
   await once(socket, 'end')
   expect((await asked.promise).account?.balance.bytesOf('transfer')).toBe(0)

@@ -1,6 +1,6 @@
 /** Conformance to RFC 9113, section by section, over real sockets. */
 
-import { afterEach, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import {
   defineBidi,
   defineServerStream,
@@ -39,8 +39,6 @@ let harness: EngineHarness
 let contexts: CallContext[]
 let streams: ResponseStream<string>[]
 let onCall: () => void
-
-afterEach(() => harness.stop())
 
 async function serve(options: Partial<EngineOptions> = {}): Promise<void> {
   contexts = []

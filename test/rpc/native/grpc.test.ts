@@ -1,7 +1,7 @@
 /** The rules that gRPC adds to HTTP/2, with the error messages of Go's server. */
 
 import { gzipSync } from 'node:zlib'
-import { afterEach, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import {
   defineBidi,
   defineUnary,
@@ -31,8 +31,6 @@ let harness: EngineHarness
 let hanging: CallContext[]
 let answer: (text: string) => void
 let hangs: { readonly promise: Promise<void>; readonly resolve: () => void }
-
-afterEach(() => harness.stop())
 
 /** An engine without a handler for non-gRPC requests. */
 const grpcOnly: EngineFactory = (methods, options) => {

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { once } from 'node:events'
 import { connect as connectHttp2 } from 'node:http2'
 import { gzipSync } from 'node:zlib'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test } from 'vitest'
 import { defineBidi, defineRead, defineServerStream, defineUnary } from '../../../src/rpc/engine.ts'
 import { NativeEngine } from '../../../src/rpc/native/native-engine.ts'
 import { FLAG, FRAME, PREFACE, SETTING } from '../../../src/rpc/native/protocol.ts'
@@ -84,7 +84,6 @@ beforeEach(async () => {
     governor,
   })
 })
-afterEach(() => harness.stop())
 
 function client(...pairs: (readonly [id: number, value: number])[]): RawClient {
   return new RawClient(harness.socket()).greet(...pairs)

@@ -1,7 +1,7 @@
 import assert from 'node:assert'
 import { once } from 'node:events'
 import fc from 'fast-check'
-import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { copyingRequest, defineBidi, defineUnary } from '../../../src/rpc/engine.ts'
 import { NativeEngine } from '../../../src/rpc/native/native-engine.ts'
 import { ERROR, FRAME } from '../../../src/rpc/native/protocol.ts'
@@ -132,7 +132,6 @@ describe('an engine with room for two uploads', () => {
     const harness = await EngineHarness.start((...words) => new NativeEngine(...words), methods, {
       uploadPool: poolOf(2 * LARGE.length),
     })
-    onTestFinished(() => harness.stop())
     return { harness, disk, received }
   }
 
