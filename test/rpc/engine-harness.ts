@@ -14,8 +14,11 @@ import { CodecError } from '../../src/codec/wire.ts'
 import type { Codec, Engine, EngineOptions, Method } from '../../src/rpc/engine.ts'
 import { sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
 import { Listener, type ListenerLimits } from '../../src/rpc/listener.ts'
-import type { TlsSettings } from '../../src/tls/tls-settings.ts'
-import type { CertificateFolder, ClientCertificates } from '../support/certificates.ts'
+import {
+  tlsSettings,
+  type CertificateFolder,
+  type ClientCertificates,
+} from '../support/certificates.ts'
 import { grpcCredentials, serverName } from '../support/clients/grpc-client.ts'
 
 export type EngineFactory = (methods: readonly Method[], options: EngineOptions) => Engine
@@ -53,20 +56,6 @@ export interface Finished {
 export interface Status {
   readonly code: number
   readonly message: string
-}
-
-/** These settings require a client certificate. */
-export function tlsSettings(certificates: CertificateFolder): TlsSettings {
-  return {
-    certFile: certificates.certFile,
-    keyFile: certificates.keyFile,
-    trustedCaFile: certificates.caFile,
-    clientCertAuth: true,
-    crlFile: '',
-    minVersion: 'TLSv1.2',
-    maxVersion: 'TLSv1.3',
-    cipherSuites: [],
-  }
 }
 
 export class EngineHarness {

@@ -20,6 +20,7 @@ import {
   newAuthority,
   revocationList,
   signedBy,
+  tlsSettings,
 } from '../support/certificates.ts'
 import {
   clientTls,
@@ -27,7 +28,6 @@ import {
   recordingLogger,
   TextClient,
   TEXT_CODEC,
-  tlsSettings,
   type LogLine,
 } from './engine-harness.ts'
 

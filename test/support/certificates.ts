@@ -6,6 +6,7 @@ import { isIP } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import forge from 'node-forge'
+import type { TlsSettings } from '../../src/tls/tls-settings.ts'
 
 /** In PEM form. */
 export interface Certificate {
@@ -176,5 +177,21 @@ export class CertificateFolder implements ServerCertificates {
 
   remove(): void {
     rmSync(this.path, { recursive: true, force: true })
+  }
+}
+
+/** Returns a listener's settings, which require a client certificate. */
+export function tlsSettings(
+  certificates: Pick<CertificateFolder, 'caFile' | 'certFile' | 'keyFile'>,
+): TlsSettings {
+  return {
+    certFile: certificates.certFile,
+    keyFile: certificates.keyFile,
+    trustedCaFile: certificates.caFile,
+    clientCertAuth: true,
+    crlFile: '',
+    minVersion: 'TLSv1.2',
+    maxVersion: 'TLSv1.3',
+    cipherSuites: [],
   }
 }

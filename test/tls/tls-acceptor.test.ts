@@ -14,6 +14,7 @@ import {
   namedAuthority,
   newAuthority,
   signedBy,
+  tlsSettings,
 } from '../support/certificates.ts'
 
 const REJECTED = 'rejected connection on client endpoint'
@@ -38,17 +39,7 @@ async function listen(
 ): Promise<Listening> {
   const log = new LogRecorder()
   const created = TlsAcceptor.create({
-    settings: {
-      certFile: files.certFile,
-      keyFile: files.keyFile,
-      trustedCaFile: files.caFile,
-      clientCertAuth: true,
-      crlFile: '',
-      minVersion: 'TLSv1.2',
-      maxVersion: 'TLSv1.3',
-      cipherSuites: [],
-      ...settings,
-    },
+    settings: { ...tlsSettings(files), ...settings },
     endpoint: 'client',
     handshakeTimeoutMs: 600_000,
     logger: log,

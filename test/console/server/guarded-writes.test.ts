@@ -1,9 +1,9 @@
 /** The console's API for revoking a lease as it was shown, and for finding a lost write. */
 
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { startServer } from '../../../src/embed.ts'
-import { PasswordThreads } from '../../../src/server/services/auth/password-threads.ts'
 import { base64, JsonClient } from '../json-client.ts'
+import { acceptAnyPassword } from '../../support/members/any-password.ts'
 
 async function clientOf(settings: Parameters<typeof startServer>[0] = {}): Promise<JsonClient> {
   const server = await startServer(settings)
@@ -20,11 +20,7 @@ async function shownLease(client: JsonClient): Promise<object> {
 }
 
 async function enableAuth(client: JsonClient): Promise<void> {
-  const spies = [
-    vi.spyOn(PasswordThreads.prototype, 'hash').mockResolvedValue(`$2a$10$${'.'.repeat(53)}`),
-    vi.spyOn(PasswordThreads.prototype, 'matches').mockResolvedValue(true),
-  ]
-  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()))
+  acceptAnyPassword()
   await client.enableAuth('/f/', '/f0')
   await client.logIn('root', 'root')
 }

@@ -10,10 +10,10 @@ import type {
 import { LocalWrites } from '../../../src/console/server/revert/local-writes.ts'
 import { startServer, type Server } from '../../../src/embed.ts'
 import { etcdError } from '../../../src/server/errors.ts'
-import { PasswordThreads } from '../../../src/server/services/auth/password-threads.ts'
 import type { Message } from '../../support/clients/grpc-client.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 import { base64, JsonClient } from '../json-client.ts'
+import { acceptAnyPassword } from '../../support/members/any-password.ts'
 
 const FOLDER = { key: base64('/f/'), isFolder: true }
 const RANGE = { key: base64('/f/'), range_end: base64('/f0') }
@@ -200,11 +200,7 @@ test('a step without room names the revision to keep', async () => {
 })
 
 test('a user sees only readable keys, and reverts only writable ones', async () => {
-  const spies = [
-    vi.spyOn(PasswordThreads.prototype, 'hash').mockResolvedValue(`$2a$10$${'.'.repeat(53)}`),
-    vi.spyOn(PasswordThreads.prototype, 'matches').mockResolvedValue(true),
-  ]
-  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()))
+  acceptAnyPassword()
   await write({ a: '1', b: '1', secret: '1' })
   const revisions = [await deleteFolder()]
   await client.enableAuth('/f/a', '/f/c')

@@ -4,7 +4,7 @@ import type { Logger } from '../../../src/base/ports.ts'
 import type { PeerTls } from '../../../src/peer/tcp-transport.ts'
 import { TlsDialer } from '../../../src/tls/tls-dialer.ts'
 import type { TlsSettings } from '../../../src/tls/tls-settings.ts'
-import type { CertificateFolder } from '../../support/certificates.ts'
+import { tlsSettings, type CertificateFolder } from '../../support/certificates.ts'
 import { LogRecorder } from './worlds.ts'
 
 /** `dialing` overrides settings for outgoing connections only. */
@@ -16,15 +16,8 @@ export function memberTls(
   advertisedHosts: readonly string[] = [],
 ): PeerTls {
   const listening: TlsSettings = {
-    certFile,
-    keyFile,
-    trustedCaFile: caFile,
-    clientCertAuth: true,
-    crlFile: '',
+    ...tlsSettings({ caFile, certFile, keyFile }),
     checksAddress: true,
-    minVersion: 'TLSv1.2',
-    maxVersion: 'TLSv1.3',
-    cipherSuites: [],
     ...settings,
   }
   const dialer = new TlsDialer(

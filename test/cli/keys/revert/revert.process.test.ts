@@ -16,7 +16,6 @@ import {
   type ServerOptions,
 } from '../../../../src/embed.ts'
 import { STATUS } from '../../../../src/rpc/status.ts'
-import { PasswordThreads } from '../../../../src/server/services/auth/password-threads.ts'
 import { sectionOf } from '../../../docs/pages.ts'
 import { GrpcClient, type Message } from '../../../support/clients/grpc-client.ts'
 import { findEtcd, isMissing, programOf, suiteName } from '../../../support/programs/programs.ts'
@@ -25,6 +24,7 @@ import { TestBed } from '../../../support/processes/test-bed.ts'
 import { Recording, Source } from '../../../backup/recording.ts'
 import { runInProcess } from '../../in-process.ts'
 import { mustSucceed } from '../../../support/success.ts'
+import { acceptAnyPassword } from '../../../support/members/any-password.ts'
 
 /** A cluster with a client for setting the scene. */
 class Scene {
@@ -342,11 +342,7 @@ test.each([
 })
 
 test("needs the user's permission to read and to write", async () => {
-  const spies = [
-    vi.spyOn(PasswordThreads.prototype, 'hash').mockResolvedValue(`$2a$10$${'.'.repeat(53)}`),
-    vi.spyOn(PasswordThreads.prototype, 'matches').mockResolvedValue(true),
-  ]
-  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()))
+  acceptAnyPassword()
   const scene = await newScene()
   const past = await scene.deletedFolder(3)
   for (const name of ['root', 'none', 'read', 'readwrite']) {
