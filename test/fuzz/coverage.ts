@@ -23,11 +23,6 @@ export class Coverage {
     this.#session.disconnect()
   }
 
-  /** The number of characters that have run so far. */
-  get covered(): number {
-    return this.#covered
-  }
-
   /** Returns whether any code has run for the first time since the last call. */
   grew(): boolean {
     const before = this.#covered

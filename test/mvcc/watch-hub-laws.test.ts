@@ -297,7 +297,6 @@ class World {
   readonly feeding = new Feeding(this.hub)
   readonly readings = Array.from({ length: STREAMS }, (_, i) => this.#open(i))
   readonly ended: Reading[] = []
-  wantedProgress = new Set<Reading>()
   compactions = 0
   adoptions = 0
 

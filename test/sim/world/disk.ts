@@ -24,10 +24,6 @@ export class SimDisk {
     this.#meanMs = meanMs
   }
 
-  get isBusy(): boolean {
-    return this.#pending.length > 0
-  }
-
   /** Whether it is neither stalled nor slowed down. */
   get isSound(): boolean {
     return this.#meanMs === this.#usualMs && this.#world.nowMs >= this.#stalledUntilMs

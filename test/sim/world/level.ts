@@ -93,10 +93,6 @@ export class LevelDisk {
     return this.#rotations + 1
   }
 
-  get isDead(): boolean {
-    return this.#isDead
-  }
-
   /** Starts a write. The returned function completes it. */
   begin(writes: readonly Write[], isSync: boolean): (failure?: DiskFailure) => boolean {
     if (this.#current.bytes > this.#segmentBytes) this.rotate()

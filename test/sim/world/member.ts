@@ -216,10 +216,6 @@ export class SimMember {
     this.#trap = trap
   }
 
-  get isDamaged(): boolean {
-    return this.#isDamaged
-  }
-
   /** Records that its disk lost acknowledged data while it was down. */
   damage(): void {
     this.#isDamaged = true
