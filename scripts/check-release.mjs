@@ -14,7 +14,7 @@ import { fail, ROOT, say } from './setup.mjs'
 
 const USAGE = `Usage: npm run check:release -- [options] [names]
 
-Runs the named checks, or some of every kind, in sizes planned for three hours on two cores.
+Runs the named checks, or some of every kind, in sizes planned for 150 minutes on two cores.
 It needs root and an idle machine, and first installs missing programs, some with apt-get.
 It skips the steps that have passed on this build, continues after a failure, and exits
 with 1 unless every chosen step has passed.

@@ -115,11 +115,11 @@ function underLoad(seed) {
       },
     ],
     'long-tests': [
-      { title: 'long tests', script: 'test:long', minutes: 83, summary: summaries.tests },
+      { title: 'long tests', script: 'test:long', minutes: 48, summary: summaries.tests },
       {
         title: 'all large revisions',
         script: 'test:long test/integration/large-revisions',
-        env: { QUORATE_TEST_FACTOR: '3' },
+        env: { QUORATE_TEST_FACTOR: '9' },
         summary: summaries.tests,
       },
     ],

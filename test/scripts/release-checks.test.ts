@@ -12,9 +12,9 @@ interface PlannedStep {
 
 const chosen = (isFull: boolean) => planOf([], isFull, () => 1) as PlannedStep[]
 
-test('the short release check plans about three hours, and leaves out no check but the year', () => {
+test('the short release check plans 150 minutes, and leaves out no check but the year', () => {
   const short = chosen(false)
-  expect(short.reduce((sum, { minutes }) => sum + minutes, 0)).toBeLessThanOrEqual(185)
+  expect(short.reduce((sum, { minutes }) => sum + minutes, 0)).toBeLessThanOrEqual(150)
   const left = chosen(true).filter(({ name }) => !short.some((step) => step.name === name))
   expect(left.map(({ name }) => name)).toEqual(['year'])
 })

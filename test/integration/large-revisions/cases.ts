@@ -19,19 +19,20 @@ export interface Case {
   readonly shape: keyof typeof SHAPES
 }
 
-const SIZES_MIB = [512, 128, 256]
+const SIZES_MIB = [128, 256, 512]
 
 /**
- * Each round has every way with every shape. The sizes rotate, so a single round also has each size
- * with every way and every shape, and three rounds have all combinations.
+ * Each round has every way once, and among them every shape and every size. Nine rounds have all
+ * combinations.
  */
 export function casesOf(rounds: number): Case[] {
   const shapes = Object.keys(SHAPES) as Case['shape'][]
-  return SIZES_MIB.slice(0, rounds).flatMap((_, round) =>
-    WAYS.flatMap((way, i) =>
-      shapes.map((shape, j) => ({ mib: SIZES_MIB[(round + 2 * i + j) % 3]!, way, shape })),
-    ),
-  )
+  return Array.from({ length: Math.min(rounds, 9) }, (_, round) =>
+    WAYS.map((way, i) => {
+      const mib = SIZES_MIB[(2 * i + round + Math.floor(round / 3)) % 3]!
+      return { mib, way, shape: shapes[(i + round) % 3]! }
+    }),
+  ).flat()
 }
 
 export function titleOf({ mib, way, shape }: Case): string {
