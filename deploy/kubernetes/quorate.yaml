@@ -105,7 +105,7 @@ spec:
                   matchLabels: { app: quorate }
       containers:
         - name: quorate
-          image: quorate:0.11.0
+          image: quorate:0.12.0
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -2,6 +2,6 @@ apiVersion: v2
 name: quorate
 description: An etcd v3-compatible, Raft-replicated key-value server
 type: application
-version: 0.11.0
-appVersion: 0.11.0
+version: 0.12.0
+appVersion: 0.12.0
 keywords: [etcd, raft, key-value]
