@@ -34,6 +34,7 @@ export function clientTlsOf(
     trustedCaFile: settings['trusted-ca-file'],
     clientCertAuth: settings['client-cert-auth'],
     crlFile: settings['client-crl-file'],
+    allowedNames: settings['client-cert-allowed-cn'],
     allowedHosts: settings['client-cert-allowed-hostname'],
     minVersion: settings['tls-min-version'],
     maxVersion: settings['tls-max-version'],

@@ -114,7 +114,7 @@ function hintFor(flag: string): string {
 }
 
 /** Returns the flag most similar to the unknown `name`, or undefined if none is close. */
-export function nearestFlag(name: string): string | undefined {
+function nearestFlag(name: string): string | undefined {
   const flags = newProgram().options.map((flag) => flag.name())
   const isKnown = flags.includes(name) || Object.hasOwn(UNSUPPORTED_FLAGS, name)
   return isKnown ? undefined : nearestWord(name, flags)

@@ -1,18 +1,19 @@
 /**
  * Reads the YAML (or JSON) settings file, whose keys are flag names. It follows etcd: YAML 1.1, the
- * last duplicate key wins, and an unknown key is not an error. Unlike in etcd, strings stay as
+ * last duplicate key wins, and an unknown key is ignored. Unlike in etcd, strings stay as
  * written, so a member named 007 does not become 7.
  */
 
 import { createRequire } from 'node:module'
 import type * as Yaml from 'js-yaml'
+import { nearestWord } from '../base/nearest-word.ts'
 import { reasonOf } from '../base/reason.ts'
 import { textOfFile } from '../transfer/file-text.ts'
 import { withLenientBrackets } from '../transfer/yaml-brackets.ts'
-import { nearestFlag } from './command-line.ts'
 import { isFlagName } from './flags.ts'
 import { SECURITY_FLAGS } from './flags/security-flags.ts'
-import { currentName, kindOf, SHORTHAND_FLAGS } from './known-flags.ts'
+import { currentName, kindOf } from './known-flags.ts'
+import { allFlagNames, asFlagName, type Dropped } from './protections.ts'
 
 const require = createRequire(import.meta.url)
 
@@ -21,6 +22,7 @@ export type ConfigFile =
       readonly ok: true
       readonly given: ReadonlyMap<string, GivenInFile>
       readonly warnings: readonly string[]
+      readonly dropped: readonly Dropped[]
     }
   | { readonly ok: false; readonly message: string }
 
@@ -37,6 +39,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
   'client-transport-security': {
     prefix: '',
     flags: {
+      'allowed-cn': 'client-cert-allowed-cn',
       'allowed-hostname': 'client-cert-allowed-hostname',
       'allowed-hostnames': 'client-cert-allowed-hostname',
       'crl-file': 'client-crl-file',
@@ -82,15 +85,19 @@ export function readConfigFile(name: string, content: string | Buffer): ConfigFi
   const parsed = parseYaml(content)
   if (!parsed.ok) return { ok: false, message: `${name} is not valid YAML: ${parsed.reason}` }
   const { settings } = parsed
-  if (settings === null) return { ok: true, given: new Map(), warnings: [] }
+  if (settings === null) return { ok: true, given: new Map(), warnings: [], dropped: [] }
   if (!isMapping(settings)) return { ok: false, message: `${name} must contain key: value pairs` }
   const given = new Map<string, GivenInFile>()
   const warnings: string[] = []
+  const dropped: Dropped[] = []
   for (const [section, key, value] of flatten(settings)) {
     const shownKey = section === undefined ? key : `${section}.${key}`
     const flag = flagOf(section, key)
     if (flag === undefined) {
-      warnings.push(`unknown key ${shownKey} in ${name} is ignored${hint(section, key)}`)
+      const meant = meantKey(section, key)
+      const hint = meant === undefined || meant === key ? '' : `; did you mean ${meant}?`
+      warnings.push(`unknown key ${shownKey} in ${name} is ignored${hint}`)
+      dropped.push(...droppedWith([section, key, value], `${shownKey} in ${name}`))
       continue
     }
     const text = flagValue(flag, value)
@@ -99,7 +106,7 @@ export function readConfigFile(name: string, content: string | Buffer): ConfigFi
     }
     if (text !== null) given.set(flag, { value: text, key: shownKey })
   }
-  return { ok: true, given, warnings }
+  return { ok: true, given, warnings, dropped }
 }
 
 type ParsedYaml =
@@ -177,13 +184,24 @@ function flagInSection(section: string, key: string): string {
   return Object.hasOwn(flags, key) ? (flags[key] ?? key) : prefix + key
 }
 
-/** Suggests the correct name for a misspelled key, within its section. */
-function hint(section: string | undefined, key: string): string {
-  const nearest = nearestFlag(section === undefined ? key : flagInSection(section, key))
-  if (nearest === undefined || ['config-file', ...SHORTHAND_FLAGS].includes(nearest)) return ''
-  const prefix = section === undefined ? '' : (SECTIONS[section]?.prefix ?? '')
-  const name = nearest.startsWith(prefix) ? nearest.slice(prefix.length) : nearest
-  return name === key ? '' : `; did you mean ${name}?`
+/** Returns the key or section that is nearest to an unknown key. It may belong elsewhere. */
+function meantKey(section: string | undefined, key: string): string | undefined {
+  const { prefix = '', flags = {} } = SECTIONS[section ?? ''] ?? {}
+  const keys = allFlagNames().map((flag) => flag.slice(flag.startsWith(prefix) ? prefix.length : 0))
+  return nearestWord(asFlagName(key), [...keys, ...Object.keys(flags), ...Object.keys(SECTIONS)])
+}
+
+/** Returns the settings that an unknown key was probably meant to make. */
+function droppedWith([section, key, value]: Entry, label: string): Dropped[] {
+  const meant = meantKey(section, key)
+  if (meant === undefined) return []
+  if (isMapping(value) && Object.hasOwn(SECTIONS, meant)) {
+    const settings = flatten(value, meant).filter(([, , inner]) => !isMapping(inner))
+    return settings.flatMap((entry) => droppedWith(entry, label))
+  }
+  const flag = flagOf(section, meant) ?? meant
+  const refusal = `${label} is unknown, and would protect nothing: correct it so that it sets ${flag}, or remove it`
+  return [{ flag, value: flagValue(flag, value) ?? '', refusal }]
 }
 
 /** Converts a value to command-line text. Returns null if it is absent, undefined if invalid. */

@@ -34,6 +34,7 @@ import {
   fromFile,
   fromFlagsAndEnvironment,
   InvalidSetting,
+  labeled,
   trimmed,
   type Environment,
   type Given,
@@ -42,11 +43,13 @@ import {
 import { memoryBudgetOf, type MemoryBudget } from '../memory/budget.ts'
 import { parseIssuers } from './oidc-issuers.ts'
 import { peerTlsOf } from './peer-tls.ts'
+import { protects } from './protections.ts'
 import { parseRetention } from './retention.ts'
 import { withShortAddress } from './short-address.ts'
 import { standbySettingsOf, type StandbySettings } from './standby-settings.ts'
 import type { ServerUrl } from './server-url.ts'
 import {
+  checkCertificateChecks,
   checkClientUrls,
   checkSettings,
   warningsAbout,
@@ -185,7 +188,7 @@ export function parseCommandLine(
     const path = commandLine.given.get('config-file') || env['ETCD_CONFIG_FILE'] || ''
     return path === ''
       ? fromFlagsAndEnvironment(commandLine.given, env, warnings)
-      : fromFile(path, readFile, commandLine.given, env, warnings)
+      : fromFile(path, readFile, labeled(commandLine.given), env, warnings)
   })
 }
 
@@ -197,7 +200,8 @@ export function parseTexts(
   return parseGiven(readFile, (warnings) => {
     const path = texts.get('config-file')?.value ?? ''
     if (path === '') return { texts, fromFile: false }
-    return fromFile(path, readFile, new Map(), {}, warnings)
+    const guards = [...texts].filter(([flag, { value }]) => protects(flag, value))
+    return fromFile(path, readFile, new Map(guards), {}, warnings)
   })
 }
 
@@ -253,6 +257,7 @@ function toConfig(
   if (!clientTls.ok) throw new InvalidSetting(clientTls.message)
   const peerTls = peerTlsOf(settings, dataDirectory, readFile)
   if (!peerTls.ok) throw new InvalidSetting(peerTls.message)
+  checkCertificateChecks(settings, given)
   warnings.push(...clientTls.warnings, ...peerTls.warnings)
   const issuers = parseIssuers(settings['oidc-issuers'], labelOf(given, 'oidc-issuers'), readFile)
   const auth = authSettingsOf(settings, issuers, readFile)

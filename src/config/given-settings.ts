@@ -9,6 +9,7 @@ import type { ReadFile } from '../tls/tls-files.ts'
 import { readConfigFile } from './config-file.ts'
 import { environmentNameOf } from './flags.ts'
 import { flagOfVariable } from './known-flags.ts'
+import { misspelledFlag, protects, type Dropped } from './protections.ts'
 import { isDefault, UNSUPPORTED_FLAGS } from './unsupported-flags.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
@@ -46,8 +47,7 @@ export function fromFlagsAndEnvironment(
   env: Environment,
   warnings: string[],
 ): Given {
-  const texts = new Map<string, GivenText>()
-  for (const [flag, value] of flags) texts.set(flag, { value, label: `--${flag}` })
+  const texts = labeled(flags)
   for (const [variable, value] of variablesOf(env)) {
     const flag = flagOfVariable(variable)
     if (flag === undefined) {
@@ -63,13 +63,15 @@ export function fromFlagsAndEnvironment(
       texts.set(flag, { value, label: variable })
     }
   }
+  refuseDropped(misspelledVariables(env), texts)
   return { texts, fromFile: false }
 }
 
+/** Only the file counts, so `flags` and `env` are ignored. */
 export function fromFile(
   path: string,
   readFile: ReadFile,
-  flags: ReadonlyMap<string, string>,
+  flags: Given['texts'],
   env: Environment,
   warnings: string[],
 ): Given {
@@ -77,19 +79,47 @@ export function fromFile(
   if (!file.ok) throw new InvalidSetting(file.message)
   warnings.push(...file.warnings)
   const ignored = [
-    ...[...flags.keys()].filter((flag) => flag !== 'config-file').map((flag) => `--${flag}`),
-    ...variablesOf(env)
-      .map(([variable]) => variable)
-      .filter((variable) => variable !== 'ETCD_CONFIG_FILE'),
-  ]
+    ...[...flags].map(([flag, text]) => ({ flag, ...text })),
+    ...variablesOf(env).map(([label, value]) => ({
+      flag: flagOfVariable(label) ?? '',
+      value,
+      label,
+    })),
+  ].filter(({ flag }) => flag !== 'config-file')
   if (ignored.length > 0) {
-    warnings.push(`settings are read from ${path} only; ignored: ${ignored.join(', ')}`)
+    const labels = ignored.map(({ label }) => label).join(', ')
+    warnings.push(`settings are read from ${path} only; ignored: ${labels}`)
   }
   const texts = new Map<string, GivenText>()
   for (const [flag, { value, key }] of file.given) {
     texts.set(flag, { value, label: `${key} in ${path}` })
   }
+  const replaced = ignored.map(({ flag, value, label }) => {
+    const refusal = `${label} would be ignored, because only ${path} is read: set ${flag} there`
+    return { flag, value, refusal }
+  })
+  refuseDropped([...file.dropped, ...replaced, ...misspelledVariables(env)], texts)
   return { texts, fromFile: true }
+}
+
+export function labeled(flags: ReadonlyMap<string, string>): Map<string, GivenText> {
+  return new Map([...flags].map(([flag, value]) => [flag, { value, label: `--${flag}` }]))
+}
+
+function refuseDropped(dropped: readonly Dropped[], used: Given['texts']): void {
+  for (const { flag, value, refusal } of dropped) {
+    if (protects(flag, value) && !protects(flag, used.get(flag)?.value))
+      throw new InvalidSetting(refusal)
+  }
+}
+
+function misspelledVariables(env: Environment): Dropped[] {
+  return variablesOf(env).flatMap(([variable, value]) => {
+    const flag = flagOfVariable(variable) === undefined ? misspelledFlag(variable) : undefined
+    if (flag === undefined) return []
+    const refusal = `${variable} is unknown, and would protect nothing: remove it, or write ${environmentNameOf(flag)}`
+    return { flag, value, refusal }
+  })
 }
 
 function variablesOf(env: Environment): [name: string, value: string][] {

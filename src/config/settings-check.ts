@@ -7,7 +7,8 @@ import { addressOf } from '../base/address.ts'
 import { opensslCipher } from '../tls/tls-settings.ts'
 import { FLAGS, type Settings } from './flags.ts'
 import { InvalidSetting, type Given } from './given-settings.ts'
-import { isBindable, isSecure, type ServerUrl } from './server-url.ts'
+import { CERTIFICATE_CHECKS, protects } from './protections.ts'
+import { isBindable, isLoopback, isSecure, type ServerUrl } from './server-url.ts'
 
 const RECOMMENDED_QUOTA_BYTES = 8 * 1024 ** 3
 const RECOMMENDED_REQUEST_BYTES = 10 * 1024 ** 2
@@ -87,6 +88,28 @@ function checkTimeouts(settings: Settings): void {
   }
 }
 
+/** Refuses a check of certificates that would keep nobody out. */
+export function checkCertificateChecks(settings: Settings, { texts }: Given): void {
+  const urlsOf = {
+    client: [...settings['listen-client-urls'], ...settings['listen-client-http-urls']],
+    peer: settings['listen-peer-urls'],
+  }
+  for (const port of ['client', 'peer'] as const) {
+    const flag = CERTIFICATE_CHECKS[port].find((one) => protects(one, texts.get(one)?.value))
+    if (flag === undefined) continue
+    const problem = `${texts.get(flag)?.label} has no effect`
+    const isPlain = !urlsOf[port].some(isSecure)
+    const open = urlsOf[port].find((url) => !isLoopback(url))
+    if (isPlain && open !== undefined)
+      throw new InvalidSetting(`${problem} on ${open.href}: use https in --listen-${port}-urls`)
+    // The revocation list is the last of the checks, so it is the only one here.
+    if (!isPlain && flag === 'client-crl-file')
+      throw new InvalidSetting(
+        `${problem} while clients need no certificate: add --trusted-ca-file`,
+      )
+  }
+}
+
 /** etcd advertises its default when a file omits the second list, so we must too. */
 export function checkClientUrls({ texts, fromFile: inFile }: Given, warnings: string[]): void {
   if (!texts.has('listen-client-urls') || texts.has('advertise-client-urls')) return
@@ -113,8 +136,6 @@ export function warningsAbout(settings: Settings): readonly string[] {
       'unsafe-no-fsync: a crash of the machine loses writes, and the member may not start again',
     )
   }
-  if (settings['backup-key-file'] !== '' && settings['backup-to'] === '')
-    warnings.push('--backup-key-file has no effect without --backup-to')
   const requestBytes = settings['max-request-bytes']
   if (requestBytes > MAX_REQUEST_BYTES) {
     warnings.push(

@@ -38,9 +38,3 @@ test.each([
 ])('%s is refused', (words, message) => {
   expect(parse(words.split(' '))).toMatchObject({ message: expect.stringContaining(message) })
 })
-
-test('--backup-key-file gets a warning only without --backup-to', () => {
-  const warnings = ['--backup-key-file has no effect without --backup-to']
-  expect(parse(['--backup-key-file=k'])).toMatchObject({ warnings })
-  expect(parse(['--backup-key-file=k', '--backup-to=b'])).toMatchObject({ warnings: [] })
-})

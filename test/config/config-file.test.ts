@@ -129,9 +129,8 @@ describe('an unknown key is ignored with a warning', () => {
       `unknown key client-transport-security.name in ${FILE} is ignored`,
     ],
     [
-      'peer-transport-security: {trusted-ca-fiel: x}',
-      `unknown key peer-transport-security.trusted-ca-fiel in ${FILE} is ignored; ` +
-        'did you mean trusted-ca-file?',
+      'peer-transport-security: {cert-fiel: x}',
+      `unknown key peer-transport-security.cert-fiel in ${FILE} is ignored; did you mean cert-file?`,
     ],
   ])('%s', (text, warning) => {
     expect(warningsOf(text)).toEqual([warning])

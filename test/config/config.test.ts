@@ -559,6 +559,7 @@ describe('TLS', () => {
     trustedCaFile: '',
     clientCertAuth: false,
     crlFile: '',
+    allowedNames: [],
     allowedHosts: [],
     minVersion: 'TLSv1.2',
     maxVersion: 'TLSv1.3',

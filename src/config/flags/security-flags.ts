@@ -34,6 +34,13 @@ export const SECURITY_FLAGS = {
     ...FILE,
     description: 'CA certificates for verifying clients; every client then needs a certificate',
   },
+  'client-cert-allowed-cn': {
+    placeholder: 'names',
+    default: '',
+    shownDefault: 'any',
+    description: 'accept only client certificates with one of these common names',
+    parse: textList,
+  },
   'client-cert-allowed-hostname': {
     placeholder: 'hosts',
     default: '',

@@ -236,6 +236,12 @@ const GUARDS: readonly Guard[] = [
     ],
   },
   {
+    name: "the clients' allowed names",
+    flags: ['client-cert-allowed-cn'],
+    admits: [['a certificate with one of them', () => health('nobody')]],
+    refuses: [['a certificate with another', () => health('guest'), CUT_OFF]],
+  },
+  {
     name: "the clients' allowed hosts",
     flags: ['client-cert-allowed-hostname'],
     admits: [['a certificate for one of them', () => health('nobody')]],

@@ -35,6 +35,7 @@ export async function startServers(bed: TestBed) {
     startPair(bed, [
       ...tls,
       ...['--client-cert-auth', `--client-crl-file=${crl}`, '--bcrypt-cost=4'],
+      '--client-cert-allowed-cn=root,nobody,etcd-peer',
       '--client-cert-allowed-hostname=other.test,clients.test',
       ...['--peer-client-cert-auth', `--peer-crl-file=${crl}`],
       '--peer-cert-allowed-cn=other,etcd-peer',
@@ -82,6 +83,7 @@ function issueCertificates(folder: string) {
     stranger: ours.issue('stranger', LOOPBACK),
     root: ours.issue('root', CLIENT, 'clientAuth'),
     nobody: ours.issue('nobody', CLIENT, 'clientAuth'),
+    guest: ours.issue('guest', CLIENT, 'clientAuth'),
     serverOnly: ours.issue('etcd-peer', both, 'serverAuth'),
     foreign: foreign.issue('etcd-peer', both),
     chained: intermediate.issue('etcd-peer', both),
