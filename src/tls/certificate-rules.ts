@@ -31,7 +31,7 @@ function nameIn(certificate: X509Certificate): string {
 }
 
 /** The serial numbers of the certificate and its issuers. */
-function serialsOf(certificate: X509Certificate): string[] {
+export function serialsOf(certificate: X509Certificate): string[] {
   const serials: string[] = []
   for (let one: X509Certificate | undefined = certificate; one !== undefined;) {
     serials.push(comparableSerial(one.serialNumber))

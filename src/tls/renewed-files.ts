@@ -4,12 +4,15 @@
  * the previous one in use. So does a file system that hangs: checks run on libuv's pool.
  */
 
+import type { X509Certificate } from 'node:crypto'
 import { readFileSync, statSync, type Stats } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
+import type { Socket } from 'node:net'
 import type { SecureContext } from 'node:tls'
 import type { Logger } from '../base/ports.ts'
 import { SerialQueue } from '../base/serial-queue.ts'
 import { SharedRun } from '../base/shared-run.ts'
+import { serialsOf } from './certificate-rules.ts'
 import {
   cachedReader,
   readTlsFiles,
@@ -46,6 +49,8 @@ const UNKNOWN = 'unknown'
 const MAX_CHOICES = 1024
 /** Half of the time in which clients expect a connection. */
 const CHECK_TIMEOUT_MS = 1000
+/** A revocation must not wait for the next handshake. */
+const REVOCATION_CHECK_MS = 1000
 const SLOW = 'checking the TLS files takes more than a second'
 
 /** The process makes one file call at a time, so a hung mount takes only one thread of the pool. */
@@ -70,6 +75,9 @@ export class RenewedFiles {
   /** The position of the context to use with a member, if it is not the first. */
   readonly #choices = new Map<string, number>()
   readonly #check = new SharedRun(() => checks.run(() => this.#followFiles()))
+  /** The open connections that a new list may revoke, with the serial numbers of their chains. */
+  readonly #revocable = new Map<Socket, readonly string[]>()
+  #revocationTimer: NodeJS.Timeout | undefined
   #loaded: Loaded | Failed = { ok: false, message: SLOW }
   /** The version of the files that were read last. */
   #version: string | undefined
@@ -146,6 +154,27 @@ export class RenewedFiles {
     return { context: contexts[choice] ?? contexts[0], tryAnother }
   }
 
+  /** Closes the connection once the revocation list names its certificate, or an issuer of that. */
+  closeWhenRevoked(socket: Socket, certificate: X509Certificate | undefined): void {
+    if (this.#settings.crlFile === '' || certificate === undefined || socket.destroyed) return
+    if (this.#revocable.size === 0)
+      this.#revocationTimer = setInterval(() => void this.refresh(), REVOCATION_CHECK_MS).unref()
+    this.#revocable.set(socket, serialsOf(certificate))
+    socket.once('close', () => {
+      this.#revocable.delete(socket)
+      if (this.#revocable.size === 0) clearInterval(this.#revocationTimer)
+    })
+  }
+
+  #closeRevoked({ revoked }: TlsMaterial): void {
+    for (const [socket, serials] of this.#revocable) {
+      const serial = serials.find((one) => revoked.has(one))
+      if (serial === undefined) continue
+      this.#logger.warn('closed a connection whose certificate is revoked', { serial })
+      socket.destroy()
+    }
+  }
+
   async #followFiles(): Promise<void> {
     const versions: string[] = []
     for (const path of this.#paths) versions.push(await stat(path).then(fileVersion, () => UNKNOWN))
@@ -159,6 +188,7 @@ export class RenewedFiles {
     } else if (read.ok) {
       this.#loaded = read
       this.#logger.info('the TLS certificate was renewed', { files: this.#paths })
+      this.#closeRevoked(read.material)
     } else {
       this.#keepPrevious(read.message)
     }

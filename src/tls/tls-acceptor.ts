@@ -179,6 +179,7 @@ export class TlsAcceptor {
       this.#reject(secured, refusal)
       return
     }
+    this.#files.closeWhenRevoked(secured, certificate)
     if (certificate === undefined || settings.checksAddress !== true) {
       this.#finish(secured)
       return

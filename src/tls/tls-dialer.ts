@@ -63,7 +63,6 @@ export class TlsDialer {
     source = this.source,
   ): TLSSocket {
     const { settings, isUnchecked } = this.#dialing
-    const { revoked } = this.#files.current()
     const { context, tryAnother } = this.#files.choose(`${host}:${port}`)
     const socket = nodeTls().connect({
       host,
@@ -75,7 +74,9 @@ export class TlsDialer {
       rejectUnauthorized: !isUnchecked,
       checkServerIdentity: (name, certificate) => {
         // Node returns the server's certificate only once: a second call finds none.
-        const refusal = refusalOf(socket.getPeerX509Certificate(), settings, revoked)
+        const presented = socket.getPeerX509Certificate()
+        this.#files.closeWhenRevoked(socket, presented)
+        const refusal = refusalOf(presented, settings, this.#files.current().revoked)
         return refusal === undefined ? checkIdentity(name, certificate) : new Error(refusal)
       },
     })

@@ -1,11 +1,13 @@
 /** Behavior of the TLS acceptor that the client and peer tests do not cover. */
 
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
 import { afterAll, afterEach, expect, test } from 'vitest'
 import { CountedWarnings } from '../../src/base/counted-warnings.ts'
 import { TlsAcceptor, type TlsAcceptorOptions } from '../../src/tls/tls-acceptor.ts'
+import { TlsDialer } from '../../src/tls/tls-dialer.ts'
 import type { TlsSettings } from '../../src/tls/tls-settings.ts'
 import { eventually, turns } from '../peer/support/recorder.ts'
 import { clock, LogRecorder } from '../peer/support/worlds.ts'
@@ -13,6 +15,7 @@ import {
   CertificateFolder,
   namedAuthority,
   newAuthority,
+  revocationList,
   signedBy,
   tlsSettings,
 } from '../support/certificates.ts'
@@ -91,6 +94,33 @@ test('the peer port tries the next CA of a name at a redial, but admits no stran
     answers.push(await answerTo(dial(port, signedBy(issuer, 'member'))))
   }
   expect(answers).toEqual(['', 'welcome', '', 'welcome', '', '', ''])
+})
+
+test('a new revocation list closes the connections that it revokes, and no others', async () => {
+  const crlFile = files.write('acceptor.crl', revocationList())
+  const { port } = await listen({ crlFile }, { onSecured: (secured) => void secured.pipe(secured) })
+  const stolen = signedBy(files.authority, 'stolen')
+  const [revoked, kept] = [dial(port, stolen), dial(port)]
+  const echo = (socket: TLSSocket) => socket.write('a') && once(socket, 'data')
+  await Promise.all([echo(revoked), echo(kept)])
+  files.write('acceptor.crl', revocationList(stolen))
+  expect(await answerTo(revoked)).toBe('')
+  expect(await echo(kept)).toEqual([Buffer.from('a')])
+})
+
+test('a member closes its own connection to a peer that has been revoked', async () => {
+  const { port, log } = await listen({}, { onSecured: () => undefined })
+  const crlFile = files.write('dialer.crl', revocationList())
+  const dialer = new TlsDialer(
+    { settings: { ...tlsSettings(files), crlFile }, isUnchecked: false },
+    log,
+  )
+  await dialer.refresh()
+  const socket = dialer.connect({ host: '127.0.0.1', port })
+  await once(socket, 'secureConnect')
+  files.write('dialer.crl', revocationList({ cert: readFileSync(files.certFile, 'utf8'), key: '' }))
+  await dialer.refresh()
+  expect(socket.destroyed).toBe(true)
 })
 
 test('a certificate rule makes a client certificate mandatory', async () => {
