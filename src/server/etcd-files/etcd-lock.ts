@@ -1,15 +1,15 @@
 /**
  * Detects a running etcd by the lock that it holds on its database. Node has no flock(2), so the
- * program `flock` tries the lock. /proc/locks is only a fallback: it hides the locks of other PID
+ * program `flock` tries the lock. /proc/locks would not do: it hides the locks of other PID
  * namespaces, such as that of another container on the same volume.
  */
 
 import { spawnSync } from 'node:child_process'
-import { closeSync, openSync, readFileSync, statSync } from 'node:fs'
+import { closeSync, openSync } from 'node:fs'
 
 const TIMEOUT_MS = 30_000
 
-/** `unknown`: no lock is visible, but one may be held in another container. */
+/** `unknown`: the program is missing, or has failed. */
 export function lockOf(path: string): 'held' | 'free' | 'unknown' {
   const file = openSync(path, 'r')
   try {
@@ -19,17 +19,8 @@ export function lockOf(path: string): 'held' | 'free' | 'unknown' {
       timeout: TIMEOUT_MS,
     })
     if (status === 0) return 'free'
-    if (status === 1 && stderr.length === 0) return 'held'
-    return isListed(path) ? 'held' : 'unknown'
+    return status === 1 && stderr.length === 0 ? 'held' : 'unknown'
   } finally {
     closeSync(file)
-  }
-}
-
-function isListed(path: string): boolean {
-  try {
-    return readFileSync('/proc/locks', 'utf8').includes(`:${statSync(path).ino} `)
-  } catch {
-    return false
   }
 }

@@ -42,9 +42,12 @@ import { databaseIn, markTakeover } from './takeover-mark.ts'
 
 /** The number of entries per append. */
 const BLOCK_ENTRIES = 1000
-const NO_FLOCK =
-  'cannot check whether etcd still runs in another container: the program flock is missing or ' +
-  'failed; anything that etcd writes from now on is not taken over'
+const LOCK_REFUSALS = {
+  held: 'it is running; stop it first, or migrate with a snapshot',
+  unknown:
+    'it may still be running, and the program flock, which checks that, is missing or has failed; ' +
+    'install flock, or migrate with a snapshot',
+}
 const STALE_MEMBERS =
   '. If it really has one member, its database is stale, as etcd 3.5.1 to 3.5.25 may leave it: ' +
   'start etcd 3.5.26 or newer on it once'
@@ -63,7 +66,8 @@ export async function takeOverEtcd(
   const path = databaseIn(source)
   let file: SnapshotFile | undefined
   try {
-    refuseRunning(path, logger)
+    const lock = lockOf(path)
+    if (lock !== 'free') throw new EtcdStateError(LOCK_REFUSALS[lock])
     file = new SnapshotFile(path)
     const consistentIndex = consistentIndexOf(new DatabaseReader(file))
     const log = readEtcdLog(logFolder(root, logDisk), consistentIndex)
@@ -95,14 +99,6 @@ export async function takeOverEtcd(
 function logFolder(root: string, logDisk: string | undefined): string {
   const usual = join(root, 'member', 'wal')
   return logDisk === undefined || existsSync(usual) ? usual : logDisk
-}
-
-function refuseRunning(path: string, logger: Logger): void {
-  const lock = lockOf(path)
-  if (lock === 'held') {
-    throw new EtcdStateError('it is running; stop it first, or migrate with a snapshot')
-  }
-  if (lock === 'unknown') logger.warn(NO_FLOCK, { path })
 }
 
 function onlyMember(

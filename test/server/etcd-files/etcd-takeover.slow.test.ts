@@ -72,12 +72,12 @@ describe('a takeover', () => {
     expect(await cluster.contents()).toEqual([readExpected<Contents>(NEWEST)])
   })
 
-  it('proceeds with a warning when the flock program is missing', async () => {
+  it('fails until the flock program can show that etcd has stopped', async () => {
     vi.stubEnv('PATH', cluster.folder)
     onTestFinished(() => void vi.unstubAllEnvs())
-    const logger = recordingLogger()
-    expect(await findDataPlace(directory, logger)).toMatchObject({ ok: true })
-    expect(logger.messages[0]).toMatch('cannot check whether etcd still runs in another container')
+    expect(await refusal()).toMatch(/it may still be running.* install flock/)
+    vi.unstubAllEnvs()
+    expect(await refusal()).toBe('taken over')
   })
 
   it('succeeds on the next start after being killed halfway', async () => {
