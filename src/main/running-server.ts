@@ -22,6 +22,8 @@ export class RunningServer {
   /** The settings, with the ports that were bound. */
   readonly config: Config
   readonly server: MemberServer
+  /** A sentence, set by a stop that has left the backup incomplete with no leader to go on. */
+  stopFailure: string | undefined
   readonly #parts: OpenParts
   readonly #drain = new Drain()
   #stopped: Promise<void> | undefined
@@ -101,8 +103,10 @@ export class RunningServer {
     if (this.#parts.rescue?.hasBegun === true) return abandon(this.#parts)
     // Stop the backup after the drain, so that it includes every acknowledged write.
     await stopJobs(this.server)
-    // Another stopping leader may have chosen this member in the meantime.
-    if (hasSuccessor) await this.server.handOver()
+    this.stopFailure = this.server.jobs.map((job) => job.unfinished).find(Boolean)
+    // Another stopping leader may have chosen this member in the meantime, or left it alone.
+    const asksAgain = hasSuccessor || (handsOver && this.stopFailure !== undefined)
+    if (asksAgain && (await this.server.handOver())) this.stopFailure = undefined
     await this.server.stop()
   }
 

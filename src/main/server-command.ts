@@ -2,7 +2,7 @@
  * `quorate` without a command: reads the settings and runs a server. The exit code is
  *
  *   0  stopped by a signal, or removed from its cluster; also after --version and --help
- *   1  could not start or had to stop: port in use, data directory, disk
+ *   1  could not start or had to stop: port in use, data directory, disk, incomplete backup
  *   2  invalid settings
  */
 
@@ -143,7 +143,7 @@ async function runServer(config: Config, log: Log, relaunch?: () => void): Promi
   nameProcess()
   logMemoryBudget(config.memory, logger)
   const governor = governProcess(config.memory)
-  const shutdown = new Shutdown(log, [...config.logOutputs, ...config.auth.auditOutputs])
+  const shutdown = new Shutdown(log, [...config.logOutputs, ...config.auth.auditOutputs], exit)
   const { RunningServer } = await import('./running-server.ts')
   const started = await RunningServer.start(config, log, {
     governor,

@@ -3,6 +3,7 @@
 import { isatty } from 'node:tty'
 import type { Logger } from '../base/ports.ts'
 import type { Log } from '../server/monitoring/logger.ts'
+import type { RunningServer } from './running-server.ts'
 import { exposedThreadsEnded } from './runtime/process-exit.ts'
 
 /**
@@ -17,13 +18,15 @@ const STDERR = 2
 
 export class Shutdown {
   /** Set once the server has started. Until then it has acknowledged nothing, and can just exit. */
-  server: { readonly extraStopMs: number; stop(): Promise<void> } | undefined
+  server: Pick<RunningServer, 'extraStopMs' | 'stop' | 'stopFailure'> | undefined
+  readonly #fail: (message: string) => never
   readonly #log: Log
   readonly #logger: Logger
   #sinceMs: number | undefined
 
   /** Installs the signal handlers. `outputs` are those of the log and the audit log. */
-  constructor(log: Log, outputs: readonly string[]) {
+  constructor(log: Log, outputs: readonly string[], fail: (message: string) => never) {
+    this.#fail = fail
     this.#log = log
     this.#logger = log.logger('server')
     const stop = (signal: NodeJS.Signals): void => this.#stop(signal)
@@ -69,6 +72,7 @@ export class Shutdown {
 
   #exit(): void {
     this.#logger.info('server stopped')
+    if (this.server?.stopFailure !== undefined) this.#fail(this.server.stopFailure)
     this.#log.close()
     process.exit(0)
   }

@@ -36,6 +36,8 @@ export interface SupervisedJob {
   readonly startRefusal?: () => string | undefined
   /** Called when the start no longer waits, just before the member serves clients. */
   readonly onServing?: () => void
+  /** Asked after the last run. Returns a sentence if that has left its work unfinished. */
+  readonly unfinished?: () => string | undefined
   /** Frees the job's resources after its last run. */
   readonly onStopped?: () => Promise<void>
 }
@@ -81,6 +83,10 @@ export class Supervisor {
     const failingMs =
       sinceMs === undefined ? 0 : Math.max(1, Math.round(this.#clock.nowMs() - sinceMs))
     return { name, isDue: isDue(), problem, failingMs }
+  }
+
+  get unfinished(): string | undefined {
+    return this.#job.unfinished?.()
   }
 
   tick(): void {

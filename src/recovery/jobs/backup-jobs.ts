@@ -67,6 +67,7 @@ const KILL_AFTER_MS = JOB_STOP_MS - 200
 const ROLE_NOTE_MS = 2000
 /** Outlasts the watch of a restored cluster. A follower needs it if its leader has no backup. */
 const TAKEOVER_WAIT_MS = 60_000
+const UNFINISHED = 'it did not finish in time'
 const CHECKING = { kind: 'checking' } as const
 
 export function backupJobs(parts: MemberJobParts): SupervisedJob[] {
@@ -77,9 +78,12 @@ export function backupJobs(parts: MemberJobParts): SupervisedJob[] {
 class BackupJobs {
   readonly backup: SupervisedJob = {
     name: 'backup',
-    isDue: () => this.#isWriter(),
+    isDue: () => this.#isBackupDue(),
     run: (signal, setProblem) => this.#lead(signal, setProblem),
     onStopping: () => this.#onStopping(),
+    unfinished: () =>
+      this.#unsaved &&
+      `this member's backup is incomplete, so keep its data directory: ${this.#unsaved}`,
     onStopped: () => this.#close(),
   }
 
@@ -114,6 +118,8 @@ class BackupJobs {
   /** False between turns and after a crash, when `#leader` describes a backup that has ended. */
   #isBackingUp = false
   #hasCrashed = false
+  /** Why this member's last turn has left the backup incomplete, until another member leads. */
+  #unsaved: string | undefined
 
   constructor(parts: MemberJobParts) {
     const { server } = parts
@@ -138,6 +144,13 @@ class BackupJobs {
     const timeUp = new Promise((resolve) => (timer = setTimeout(resolve, ROLE_NOTE_MS)))
     await Promise.race([this.#running?.calls.noteRole().catch(() => undefined), timeUp])
     clearTimeout(timer)
+  }
+
+  #isBackupDue(): boolean {
+    if (this.#isWriter()) return true
+    const { view, identity } = this.#parts.server
+    if (![NO_MEMBER, identity.memberId].includes(view.raftNode.leader)) this.#unsaved = undefined
+    return false
   }
 
   #isWriter(): boolean {
@@ -243,6 +256,7 @@ class BackupJobs {
     const running = this.#backup()
     this.#leader = undefined
     this.#isBackingUp = true
+    this.#unsaved = UNFINISHED
     this.#leadingSinceMs = server.view.wallMs()
     // A thread that crashes again and again must not look healthy in between.
     const healthyFromMs = this.#nowMs() + (this.#hasCrashed ? LONGEST_LAG_MS : 0)
@@ -277,11 +291,9 @@ class BackupJobs {
         if (!signal.aborted) throw error
         // A snapshot in progress may outlast the limit, although the log is complete.
         const log = this.#leader?.backup?.log
-        return (
-          silence(KILL_AFTER_MS / 2) ??
-          (log === undefined ? 'it did not finish in time' : log.unsaved)
-        )
+        return silence(KILL_AFTER_MS / 2) ?? (log === undefined ? UNFINISHED : log.unsaved)
       })
+      this.#unsaved = unsaved
       if (unsaved !== undefined)
         logger.warn(`the backup has stopped, and is incomplete: ${unsaved}`)
     } finally {

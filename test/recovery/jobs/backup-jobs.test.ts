@@ -19,6 +19,7 @@ function leaderJob() {
   }
   const server = {
     isLeading: true,
+    identity: {},
     view: {
       applier: { repositories: { list: [] }, membership: {} },
       raftNode: {},

@@ -190,15 +190,27 @@ test.concurrent('a stop that cannot save says so, and a restart continues at onc
   expect(member.output).not.toContain('watching')
   renameSync(repository, `${repository}.unmounted`)
   await put(member, 'unsaved')
-  expect(await member.terminate()).toMatchObject({ code: 0 })
-  expect(member.output).toMatch(
-    /the backup has stopped, and is incomplete: .*last saved revision is 3/,
-  )
+  expect(await member.terminate()).toMatchObject({ code: 1 })
+  expect(member.output).toMatch(/keep its data directory.*last saved revision is 3/)
+})
+
+test.concurrent('a dead repository fails only the last member to stop', async (test) => {
+  const repository = newRepository()
+  const cluster = await bed.startCluster({ test, args: ['--backup-to', repository] })
+  const first = await cluster.leader()
+  await saved(first, await put(first, 'saved'))
+  renameSync(repository, `${repository}.unmounted`)
+  await put(first, 'unsaved')
+  expect(await first.terminate()).toMatchObject({ code: 0 })
+  const last = await cluster.leader()
+  const follower = cluster.members.find((one) => one !== first && one !== last)
+  expect(await follower?.terminate()).toMatchObject({ code: 0 })
+  expect(await last.terminate()).toMatchObject({ code: 1 })
 })
 
 test.for([
-  ['warns if its backup lacks the new role', true],
-  ['does not warn if its backup has the new role', false],
+  ['fails if its backup lacks the new role', true],
+  ['succeeds if its backup has the new role', false],
 ] as const)('a fenced source that stops %s', async ([, isUnmounted], test) => {
   const repository = newRepository()
   const cluster = await bed.startCluster({ test, size: 1, args: ['--backup-to', repository] })
@@ -209,7 +221,7 @@ test.for([
   )
   if (isUnmounted) renameSync(repository, `${repository}.unmounted`)
   expect(await run('promote', '--endpoints', standby.endpoints.join())).toEqual(SUCCESS)
-  expect(await source.terminate()).toMatchObject({ code: 0 })
+  expect(await source.terminate()).toMatchObject({ code: Number(isUnmounted) })
   expect(/is incomplete: .*new role/.test(source.output)).toBe(isUnmounted)
 })
 

@@ -61,7 +61,7 @@ test('SIGTERM stops a member whose folder hangs, after its usual steps', async (
   ).member(0)
   const free = await hang(member, repository)
   expect(await member.terminate()).toMatchObject(
-    'execve' in process ? { code: 0 } : { signal: 'SIGTERM' },
+    'execve' in process ? { code: 1 } : { signal: 'SIGKILL' },
   )
   free()
   expect(member.output).toMatch(/is incomplete: .* does not respond[^]*server stopped/)
