@@ -79,6 +79,8 @@ export interface MetricFacts {
   readonly hasLeader: boolean | undefined
   /** The members to which the server has no connection. */
   readonly missing?: readonly string[]
+  /** The IDs of the members that have reported another history of the cluster to it. */
+  readonly diverged?: readonly string[]
   /** Empty unless it leads, for etcd, and up to 0.6.0. */
   readonly followers?: readonly FollowerFacts[]
   /** Its peer URLs according to its settings. Empty for etcd, and up to 0.5.0. */

@@ -66,12 +66,7 @@ export function reachability(facts: ClusterFacts): Verdict[] {
   if (!members.ok) return [...unserved, { subject: 'other members', reason: members.reason }]
   const unstarted = members.value
     .filter(({ id, clientUrls }) => clientUrls.length === 0 && !isBehind(facts, id))
-    .map(({ id }) =>
-      warning(
-        `Member ${id} was added, but has not joined yet.`,
-        unstartedAdvice(facts, members.value, id),
-      ),
-    )
+    .map(({ id }) => notJoined(facts, members.value, id))
   return [
     ...unserved,
     ...unstarted,
@@ -98,6 +93,20 @@ function refusals(facts: ClusterFacts, server: ServerFacts): Verdict[] {
       'Raise --max-connections or its limit of open files, or find a leak with "quorate clients".',
     ),
   ]
+}
+
+function notJoined(facts: ClusterFacts, members: readonly MemberFacts[], id: string): Problem {
+  if (facts.servers.some(({ metrics }) => metrics.ok && metrics.value.diverged?.includes(id))) {
+    return critical(
+      `Member ${id} has another history of this cluster, which may be the only copy of the data.`,
+      'The others have founded the cluster again without it. To keep its data, stop them, and start ' +
+        'it with --force-new-cluster. To keep theirs, move its data directory aside.',
+    )
+  }
+  return warning(
+    `Member ${id} was added, but has not joined yet.`,
+    unstartedAdvice(facts, members, id),
+  )
 }
 
 function unstartedAdvice(facts: ClusterFacts, members: readonly MemberFacts[], id: string): string {

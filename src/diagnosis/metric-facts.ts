@@ -48,6 +48,9 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     isQuorate: /^quorate_/m.test(page),
     release: /^quorate_build_info\{version="([^"]+)"/m.exec(page)?.[1],
     ...peers,
+    diverged: raisedIn(page, 'quorate_member_diverged', 'server_id').map((id) =>
+      id.padStart(16, '0'),
+    ),
     followers: followerFacts(page),
     peerUrls: [...page.matchAll(PEER_URLS)].map(([, url = '']) => url),
     refusedConnections: valueOf('quorate_connections_closed_total{limit="max-connections"}'),

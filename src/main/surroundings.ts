@@ -153,8 +153,11 @@ async function listenForPeers(
     vet,
     describeCluster: () => gateway.describeCluster(),
     describeVersion: () => gateway.describeVersion(),
-    answerNewcomer: async (question) =>
-      question.type === 'readmission' ? gateway.readmit(question) : witness.answer(question),
+    answerNewcomer: async (question) => {
+      if (question.type === 'founded' && question.divergedId)
+        gateway.onDiverged(question.divergedId)
+      return question.type === 'readmission' ? gateway.readmit(question) : witness.answer(question)
+    },
     clock: CLOCK,
     random: RANDOM,
     logger: log.logger('peer'),

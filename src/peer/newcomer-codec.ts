@@ -6,6 +6,7 @@
  *               ['readmission', formerId, name, peerUrls]
  *               ['restored', clusterId, restoredHash]
  *               ['founded', clusterId]
+ *               ['founded', clusterId, divergedId]
  *     answer:   ['founding', nonce, isNew, knowsAsker]
  *               ['founding', nonce, isNew, knowsAsker, offer, isClaiming]
  *               ['readmitted', memberId]
@@ -23,8 +24,11 @@ export type NewcomerQuestion =
   | { readonly type: 'founding'; readonly clusterId: string; readonly nonce: string }
   /** "Were you restored from the same data as I was?" */
   | { readonly type: 'restored'; readonly clusterId: string; readonly restoredHash: number }
-  /** "When was your cluster founded?" A member asks this too (lost-history.ts). */
-  | { readonly type: 'founded'; readonly clusterId: string }
+  /**
+   * "When was your cluster founded?" A member that has found that it has another history adds its
+   * id before it exits (lost-history.ts).
+   */
+  | { readonly type: 'founded'; readonly clusterId: string; readonly divergedId?: MemberId }
   /** "Member `formerId` lost its data. Remove it from the cluster, and add me as a learner." */
   | {
       readonly type: 'readmission'
@@ -72,7 +76,12 @@ const MAX_REASON_LENGTH = 4096
 const MAX_OFFER_LENGTH = 1024
 
 export function packQuestion(question: NewcomerQuestion): readonly Packable[] {
-  if (question.type === 'founded') return [question.type, question.clusterId]
+  if (question.type === 'founded')
+    return [
+      question.type,
+      question.clusterId,
+      ...(question.divergedId ? [question.divergedId] : []),
+    ]
   if (question.type === 'restored')
     return [question.type, question.clusterId, question.restoredHash]
   return question.type === 'founding'
@@ -88,6 +97,8 @@ export function questionOf(value: unknown): NewcomerQuestion | undefined {
     return { type, clusterId: id, nonce: text }
   }
   if (type === 'founded' && value.length === 2) return { type, clusterId: id }
+  if (type === 'founded' && value.length === 3 && isId(text))
+    return { type, clusterId: id, divergedId: text }
   if (type === 'restored' && value.length === 3 && isCount(text)) {
     return { type, clusterId: id, restoredHash: text }
   }

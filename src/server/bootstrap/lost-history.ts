@@ -41,6 +41,7 @@ export function historyCheck(
       if (round > 0) await ports.pause()
       if (!(await isStranger(self, peer, ports))) return
     }
+    await tellPeers(self, ports)
     ports.onLost(new Error(LOST_HISTORY))
     await new Promise(() => undefined)
   }
@@ -49,6 +50,14 @@ export function historyCheck(
     running.set(peer, check)
     return check
   }
+}
+
+/** Without this, the others would take this member for one that has never started. */
+async function tellPeers(self: MemberId, { ask, publishedIn }: HistoryCheckPorts): Promise<void> {
+  const { clusterId = '', members = [] } = publishedIn() ?? {}
+  const question = { type: 'founded', clusterId, divergedId: self } as const
+  const urls = members.flatMap(({ id, peerUrls }) => (id === self ? [] : peerUrls))
+  await Promise.all(urls.map(async (url) => ask?.(url, question, TIMEOUT_MS)))
 }
 
 async function isStranger(

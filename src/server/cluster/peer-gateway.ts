@@ -66,6 +66,10 @@ export class PeerGateway implements TransportEvents {
     this.#peers?.onRemoved()
   }
 
+  onDiverged(id: MemberId): void {
+    this.#peers?.onDiverged(id)
+  }
+
   onForeign(id: MemberId): void {
     this.#peers?.onForeign(id)
   }

@@ -88,6 +88,7 @@ export class Peers implements TransportEvents {
   readonly #exited = new Set<MemberId>()
   /** Members whose URLs were answered by another cluster. */
   readonly #foreign = new Set<MemberId>()
+  readonly #diverged = new Set<MemberId>()
 
   constructor(ports: PeersPorts) {
     const { memberId, clusterId, transport, raftNode, applier, state } = ports
@@ -129,6 +130,25 @@ export class Peers implements TransportEvents {
     this.#onAllForeign = onAllForeign
     this.#answers = answers
     this.updateMembers()
+  }
+
+  /** A member reports that it has the data from before this cluster was founded again. */
+  onDiverged(id: MemberId): void {
+    if (this.#diverged.has(id) || !this.#isUnstarted(id)) return
+    this.#diverged.add(id)
+    this.#ports.logger.error(
+      'a member has another history of this cluster, which may be the only copy of the data; read its log before you remove it',
+      { 'remote-peer-id': id },
+    )
+  }
+
+  /** Whether that member has reported another history, and has neither joined nor been removed. */
+  hasDiverged(id: MemberId): boolean {
+    return this.#diverged.has(id) && this.#isUnstarted(id)
+  }
+
+  #isUnstarted(id: MemberId): boolean {
+    return this.#ports.applier.membership.get(id)?.clientUrls.length === 0
   }
 
   stop(): Promise<void> {

@@ -36,7 +36,10 @@ export interface MetricSources {
   readonly state: StateStore
   readonly reads: { readonly runningCount: number }
   readonly identity: { readonly memberId: MemberId }
-  readonly peers: { activeSinceMs(id: MemberId): number | undefined }
+  readonly peers: {
+    activeSinceMs(id: MemberId): number | undefined
+    hasDiverged(id: MemberId): boolean
+  }
   readonly operations: OperationCounts
   /** Bytes of all records written since the start of the process. */
   readonly putBytes: () => number

@@ -289,6 +289,18 @@ function registerMembers(registry: Registry, sources: MetricSources): void {
     },
   })
   void connected
+  const diverged: Gauge = new Gauge({
+    name: 'quorate_member_diverged',
+    help: 'Set while that member has the data from before the cluster was founded again.',
+    labelNames: ['server_id'],
+    registers: [registry],
+    collect() {
+      this.reset()
+      for (const { id } of membership.members)
+        if (peers.hasDiverged(id)) this.set({ server_id: shortId(id) }, 1)
+    },
+  })
+  void diverged
   const peerUrl = new Gauge({
     name: 'quorate_peer_url_info',
     help: "This member's peer URLs according to its settings.",
