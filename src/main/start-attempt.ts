@@ -9,7 +9,7 @@
  */
 
 import { readFileSync } from 'node:fs'
-import type { HeapUsage } from '../base/ports.ts'
+import type { HeapUsage, Logger } from '../base/ports.ts'
 import type { Config } from '../config/config.ts'
 import type { MemberOptions } from '../config/server-options.ts'
 import { HttpApi } from '../gateway/http-api.ts'
@@ -269,6 +269,7 @@ export class StartAttempt {
       if (this.#isOver || message !== undefined) await stopJobs(server)
       if (message !== undefined) return { ok: false, code: 'ERR_CLUSTER', message }
     }
+    if (config.backup === undefined) outdateRepositories(server, logger)
     sockets.serve()
     logConsoleUrl(config, log)
     return { ok: true, parts: { config, server, sockets, storage, dns, rescue } }
@@ -407,6 +408,26 @@ function dataFailure(failure: StorageFailure): StartFailure {
 
 function hasJobs({ backup, standbyOf }: Config): boolean {
   return (backup ?? standbyOf) !== undefined
+}
+
+/**
+ * A leader without --backup-to marks the repositories that its cluster remembers, at its first
+ * write. It does so again only if another member has used one since, and never twice at a time.
+ */
+function outdateRepositories(server: MemberServer, logger: Logger): void {
+  const { repositories } = server.view.applier
+  let marked: unknown
+  let isBusy = false
+  server.view.onCommit(() => {
+    const { list } = repositories
+    if (list.length === 0 || list === marked || isBusy || !server.isLeading) return
+    marked = list
+    isBusy = true
+    void import('./jobs/dropped-backup.ts')
+      .then(({ markOutdated }) => markOutdated(server, logger))
+      .catch((error: unknown) => logger.warn('cannot mark the backup as outdated', { error }))
+      .finally(() => (isBusy = false))
+  })
 }
 
 function survivorCheckOf(

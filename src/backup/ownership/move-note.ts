@@ -13,7 +13,7 @@ import type { SmallFiles } from '../stores/backup-store.ts'
 import { OWNER_PREFIX, type Ownership } from './ownership.ts'
 
 export interface Move {
-  /** The id and the location of the new repository. */
+  /** The id and the location of the new repository. Without one, the location is empty. */
   readonly repositoryId: string
   readonly location: string
 }

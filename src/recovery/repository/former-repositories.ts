@@ -1,14 +1,23 @@
 /** Leaves a note in each repository that the cluster no longer writes to. See `move-note.ts`. */
 
 import { leaveMoveNote } from '../../backup/ownership/move-note.ts'
-import { readOwnership, type RepositoryOwner } from '../../backup/ownership/ownership.ts'
+import { readOwnership } from '../../backup/ownership/ownership.ts'
 import type { SmallFiles } from '../../backup/stores/backup-store.ts'
 import { reasonOf } from '../../base/reason.ts'
-import type { OwnFacts } from '../ports.ts'
+import type { MemberCalls, OwnFacts } from '../ports.ts'
 import { knownRepository, type OwnerParts } from './owner-number.ts'
 import { isOwnNumber } from './repository-standing.ts'
 
-export interface FormerParts extends Pick<OwnerParts, 'clock' | 'member'> {
+type Facts = Pick<OwnFacts, 'clusterId' | 'repositories' | 'location'>
+
+/** The current repository's id, and the tag of the number that the leader holds there. */
+interface Held {
+  readonly id: string
+  readonly tag?: string
+}
+
+export interface FormerParts extends Pick<OwnerParts, 'clock'> {
+  readonly member: Pick<MemberCalls, 'log'>
   /** Opens another repository. Its calls must not block the thread, because it may hang. */
   readonly openFormer: (location: string) => Promise<SmallFiles>
 }
@@ -24,13 +33,13 @@ export class FormerRepositories {
     this.#parts = parts
   }
 
-  remember({ repositories, location }: OwnFacts): void {
+  remember({ repositories, location }: Facts): void {
     for (const known of repositories)
       if (known.location !== location) this.#locations.add(known.location)
   }
 
   /** Never rejects, but may hang. `held` is the number that the leader has just taken. */
-  async noteMove(facts: OwnFacts, held: RepositoryOwner): Promise<void> {
+  async noteMove(facts: Facts, held: Held): Promise<void> {
     if (this.#isBusy) return
     this.#isBusy = true
     for (const location of this.#locations) {
@@ -41,7 +50,7 @@ export class FormerRepositories {
     this.#isBusy = false
   }
 
-  async #noteIn(location: string, facts: OwnFacts, held: RepositoryOwner): Promise<void> {
+  async #noteIn(location: string, facts: Facts, held: Held): Promise<void> {
     const { openFormer, clock } = this.#parts
     const store = await openFormer(location)
     const seen = await readOwnership(store)

@@ -214,7 +214,7 @@ export function isTakeover(rivals: readonly string[], { clusterId }: OwnFacts): 
 }
 
 export function knownRepository(
-  { repositories }: OwnFacts,
+  { repositories }: Pick<OwnFacts, 'repositories'>,
   id: string | undefined,
 ): KnownRepository | undefined {
   return repositories.find((repository) => repository.id === id)

@@ -29,7 +29,7 @@ import { surveyRepository, type Survey } from './repository-survey.ts'
 import { repositoryRefusalText, type RepositoryName } from './repository-texts.ts'
 import { LISTING_INTERVAL_MS } from './writer-watch.ts'
 
-export interface KeeperParts extends OwnerParts, FormerParts {
+export interface KeeperParts extends OwnerParts, Pick<FormerParts, 'openFormer'> {
   readonly repository: RepositoryName
   /** Returns the text of the member's MEMORY_FILE, if it has one. */
   readonly readMemory: () => Promise<string | undefined>

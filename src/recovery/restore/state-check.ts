@@ -56,6 +56,8 @@ export async function stateToRestore(
   if (doubt !== undefined) return doubtText(repository, doubt, targetOf(state), remedies)
   const move = await readMove(store, survey.catalog)
   if (move === undefined || isOffered(move, survey, offers)) return state
+  if (move.location === '')
+    return `the cluster has accepted writes without --backup-to, which ${location} lacks: start it with its data; if that is lost, ${restore}`
   return (
     `the cluster has moved its backup from ${location} to ${move.location}, which has the later ` +
     `writes: set --backup-to to that; if it is lost, ${restore}`

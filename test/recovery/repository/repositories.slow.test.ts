@@ -448,3 +448,25 @@ test.concurrent.for(['an empty folder', 'a copy'])(
     expect(await run(...advised)).toEqual([0, expect.stringContaining('with 1 key')])
   },
 )
+
+test.concurrent('a write without --backup-to outdates the repository, but a start does not', async (test) => {
+  const [member, repository] = await startProduction(test)
+  const flags = flagsOf(member, 'production', repository)
+  const isMarked = (): boolean => readdirSync(repository).join().includes('.moved')
+  await member.terminate()
+  member.launch(flags.slice(0, flags.indexOf('--backup-to')))
+  await readyToServe(member)
+  await member.terminate()
+  expect(isMarked()).toBe(false)
+  member.relaunch()
+  await readyToServe(member)
+  await put(member, 'later')
+  await untilEventually('the note', isMarked)
+
+  await loseVolumes([member])
+  member.launch(flags)
+  expect(await member.exited()).toMatchObject({ code: 1 })
+  expect(member.output).toContain('has accepted writes without --backup-to')
+  const advised = advisedCommand(member, /^restore/)
+  expect(await run(...advised)).toEqual([0, expect.stringContaining('with 1 key')])
+})
