@@ -37,7 +37,7 @@ export class WriteMarkers {
   /** Batches in flight may split at the same time, and must share one lease. */
   #covering: Promise<void> = Promise.resolve()
 
-  /** `onFailure` runs once if a marker cannot be written. The write then goes on without more. */
+  /** `onFailure` runs once if a marker cannot be written. Unless it throws, the write goes on. */
   constructor(port: MarkerPort, onFailure: (error: unknown) => void) {
     this.#port = port
     this.#onFailure = onFailure
@@ -84,7 +84,7 @@ export class WriteMarkers {
     }
   }
 
-  /** Tells the followers that the write is complete. If that fails, the lease's end frees them. */
+  /** Tells the followers that the write is complete. If that fails, they await a repeat. */
   async finish(): Promise<void> {
     const { lease } = this
     if (lease === undefined) return

@@ -4,9 +4,11 @@ import type { Key } from '../../base/key.ts'
 import { grouped, keysText } from '../../base/amounts.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { visible } from '../../base/visible-text.ts'
+import type { EtcdClient } from '../../client/etcd-client.ts'
 import type { KeyPages, WireRange } from '../../client/reads/key-pages.ts'
 import { lacksRoom, withRoomAdvice, type BulkWriter } from '../../client/errors/no-room.ts'
 import { isTemporary } from '../../client/retries/retry-policy.ts'
+import { SettingsService } from '../../codec/generated/settingspb.ts'
 import {
   differencesOf,
   type Difference,
@@ -33,6 +35,8 @@ import { SHOWN, Tally } from './tally.ts'
 const PROBLEMS_MAX = 1000
 export const EXIT_KEYS_LEFT = 3
 const MEMORY_STOP_NOTE = 'a member has run out of memory; waiting until writes resume'
+const UNMARKED_ERROR =
+  'the server refuses the markers that make followers wait (--force skips them)'
 const UNMARKED_WARNING = 'Warning: programs that follow these keys may see a part of this write'
 
 /** The flags that an undo repeats. --token-command is left out, because it may hold a secret. */
@@ -59,6 +63,8 @@ export interface Goal extends BulkWriter {
   /** Defaults to `differencesOf`. */
   readonly compare?: (states: States) => DifferencePages
   readonly onWritten?: (key: Key) => void
+  /** Stops if the server refuses a marker. A revert never does: it must work in an emergency. */
+  readonly needsMarkers?: boolean
 }
 
 export interface Review extends Preview {
@@ -169,6 +175,8 @@ export async function writeReviewed(
   wording: Wording,
 ): Promise<WriteResult> {
   const { range, compare = differencesOf } = goal
+  const waiting = await waitingFolders(client, range)
+  if (total + waiting.length === 0) return { code: 0, revision: base, undo: [] }
   const stop = new AbortController()
   const keys = new RemoteKeys(client, stop.signal, () => warn(MEMORY_STOP_NOTE))
   const start = (await keys.range({ key: range.key, countOnly: true })).header?.revision ?? 0
@@ -181,7 +189,9 @@ export async function writeReviewed(
   const screen = new ValueScreen(remoteCheck(client))
   const writable = refused.skipped === 0 ? pages : withoutRefused(pages, screen, tally)
   const markers = new WriteMarkers(keys, (error) => {
-    if (!stop.signal.aborted) warn(`${UNMARKED_WARNING}: ${visible(reasonOf(error))}`)
+    if (stop.signal.aborted || isTemporary(error)) throw error
+    if (goal.needsMarkers) throw new Error(`${UNMARKED_ERROR}: ${reasonOf(error)}`)
+    warn(`${UNMARKED_WARNING}: ${visible(reasonOf(error))}`)
   })
   const undo = `To undo this: ${wording.undo(start)}`
   try {
@@ -193,7 +203,10 @@ export async function writeReviewed(
           if (outcome === 'reverted') goal.onWritten?.(key)
           if (outcome !== 'leased') progress.add(wording.doing, 1, total, 'keys')
         }
-        return markers.during(() => revert(writable, keys, { onOutcome }, { markers }))
+        return markers.during(async () => {
+          await markers.cover(waiting)
+          await revert(writable, keys, { onOutcome }, { markers })
+        })
       })
     })
   } catch (error) {
@@ -211,6 +224,19 @@ export async function writeReviewed(
   const undoLines = tally.written > 0 ? [undo] : []
   print([`${wording.done} ${keysText(tally.written)}.`, ...left, ...undoLines])
   return { code: left.length > 0 ? EXIT_KEYS_LEFT : 0, revision, undo: undoLines }
+}
+
+/**
+ * Returns the folders whose followers wait for an earlier write to finish. Its repeat may have
+ * nothing left to write there, so only a marker can tell them. etcd keeps no reports.
+ */
+async function waitingFolders(client: EtcdClient, range: WireRange): Promise<Key[]> {
+  if (range.rangeEnd === '') return []
+  // No follower is behind the first revision, so the members ask none of them to report.
+  const asked = client.service(SettingsService).watchers({ ...range, revision: 1 })
+  const watches = (await asked.catch(() => undefined))?.watches ?? []
+  const waiting = watches.filter(({ report }) => report?.awaitsWriter)
+  return waiting.map(({ key }) => (key > range.key ? key : range.key))
 }
 
 /** Keeps refused values out of the batches, so that a small write stays one transaction. */

@@ -12,14 +12,13 @@ import { ONE_SERVER, RetryPauses } from '../retries/retry-pauses.ts'
 import { isTemporary } from '../retries/retry-policy.ts'
 import { sleep } from '../time/signals.ts'
 import { cancelReasonOf, watchOnce } from '../watches/watch.ts'
-import { abandonsWrite, FolderCache, type FolderState } from './config-layers.ts'
+import { FolderCache, hasSameLayers, kindOf, type FolderState } from './config-layers.ts'
 import type { FollowerOptions, SettingsConsumer } from './follower-types.ts'
 import { Reporter } from './reporter.ts'
 import { StateKeeper, type StateVerdict } from './state-keeper.ts'
 
 /** Without a cache file, the start keeps trying for this long, which outlasts an election. */
 const START_MS = 7000
-const ABANDONED = 'an apply or a revert has stopped halfway, so the settings may be incomplete'
 
 export class ConfigFollower {
   readonly #options: FollowerOptions
@@ -33,6 +32,10 @@ export class ConfigFollower {
   #start: { resolve(): void; reject(error: unknown): void } | undefined
   #following: Promise<void> | undefined
   #hasRead = false
+  /** A write has finished since the last change. Old markers may outlast a repeat. */
+  #isFinished = false
+  /** The state that a dead writer has left. */
+  #unfinished: FolderState | undefined
   /** The revision of the rejection that has been said. */
   #rejected: number | undefined
   /** Both count since a watch last worked. A read does not reset them: the watch may fail again. */
@@ -146,19 +149,23 @@ export class ConfigFollower {
         await this.#offer((state = { ...state, revision }))
       }
       if (changes.length === 0) continue
-      if (abandonsWrite(update)) this.warn(ABANDONED)
       // The folders' watches are not in step, so all are read again at this revision.
       if (ranges.length > 1) await cache.load(revision)
       state = cache.state(revision, ranges.length > 1 ? 0 : state?.writtenAt)
+      const kind = kindOf(update)
+      if (kind === 'change' || kind === 'finish') this.#isFinished = kind === 'finish'
+      if (kind) this.#unfinished = kind === 'expiry' && !this.#isFinished ? state : undefined
       this.#resetBackoff()
       await this.#offer(state)
     }
   }
 
   async #offer(state: FolderState | undefined): Promise<void> {
+    const isUnfinished = !state || (!!this.#unfinished && hasSameLayers(state, this.#unfinished))
+    this.#reporter.setAwaitsWriter(isUnfinished)
     if (state === undefined) return
     this.#hasRead = true
-    const settled = this.#keeper.offer(state)
+    const settled = this.#keeper.offer({ ...state, isUnfinished })
     if (this.#options.appliesEachRevision) await settled
   }
 

@@ -16,6 +16,8 @@ export interface FolderState {
   readonly layers: readonly (readonly FileEntry[])[]
   /** The revision of the last put of a setting. The cache file does not keep it. */
   readonly writtenAt?: number
+  /** A write of several transactions has left these settings, and has not finished. */
+  readonly isUnfinished?: boolean
   /** Set on a state that outlives its cluster: the fingerprint of the state that came back. */
   readonly refused?: string | undefined
 }
@@ -61,10 +63,15 @@ export class FolderCache extends RangeCache<Setting | Marker> {
   }
 }
 
-/** Whether a revision has removed the markers of a write that was not complete. */
-export function abandonsWrite({ changes }: CacheUpdate<Setting | Marker>): boolean {
-  const isRemoval = changes.every(({ type }) => type === 'removed')
-  return isRemoval && changes.some(({ value }) => value.type === 'writing')
+/** Says whether a revision changes settings, finishes a write, or removes empty markers. */
+export function kindOf({
+  changes,
+}: CacheUpdate<Setting | Marker>): 'change' | 'finish' | 'expiry' | undefined {
+  const has = (type: string, kind: string): boolean =>
+    changes.some((one) => one.type === type && one.value.type === kind)
+  if (has('added', 'done')) return 'finish'
+  if (has('removed', 'writing')) return 'expiry'
+  return changes.some(({ value }) => value.type === 'setting') ? 'change' : undefined
 }
 
 export function hasSameLayers(one: FolderState, other: FolderState): boolean {

@@ -174,6 +174,9 @@ export class StateKeeper {
         'those stay in use until you write the settings again'
       )
     }
+    if (state.isUnfinished && !(lastGood && hasSameLayers(state, lastGood))) {
+      return 'an apply or a revert has stopped halfway; run it again, or undo it'
+    }
     const retracted = this.#retracted
     if (retracted && hasSameLayers(state, retracted.state)) return retracted.reason
     this.#retracted = undefined

@@ -7,9 +7,11 @@ import { EtcdClient } from '../../../src/client/etcd-client.ts'
 import { RemoteKeys } from '../../../src/revert/remote-keys.ts'
 import { SettingsService } from '../../../src/codec/generated/settingspb.ts'
 import { startCluster, watchConfig } from '../../../src/embed.ts'
+import { etcdError } from '../../../src/server/errors.ts'
 import { builtEmbed } from '../../console/built-embed.ts'
 import { open, operator } from '../../client/library/support.ts'
 import { base64, JsonClient } from '../../console/json-client.ts'
+import { k } from '../../server/support/requests.ts'
 import { deferred } from '../../support/deferred.ts'
 import { PATIENCE_MS, PATIENT_TIMEOUTS } from '../../support/patience.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
@@ -17,6 +19,7 @@ import { findEtcd, isMissing, programOf, suiteName } from '../../support/program
 import { runInProcess } from '../in-process.ts'
 
 const WAIT = `--wait ${PATIENCE_MS}ms`
+const UNFINISHED = /revision \d+ is rejected: .* has stopped halfway/
 const schema = z.object({ n: z.coerce.number() })
 const bed = new TestBed()
 let endpoints: string[]
@@ -87,6 +90,15 @@ function midway(action: () => Promise<unknown>): void {
   onTestFinished(() => spy.mockRestore())
 }
 
+/** Writes only the first keys of `a`. Returns a function that makes the markers expire. */
+async function failMidway(folder: string, file = many('new')): Promise<() => Promise<string>> {
+  midway(() => Promise.reject(new Error('killed')))
+  expect((await quorate(apply(folder), file)).code).toBe(1)
+  vi.restoreAllMocks()
+  const [, lease] = /quorate-writing-(\w+)/.exec(await ok(`get ${folder} --prefix --keys-only`))!
+  return () => ok(`lease revoke ${lease}`)
+}
+
 function writesAsOneState(): void {
   test('a write of several transactions reaches each follower as one state', async () => {
     await ok(apply('/big/x/'), many('old'))
@@ -110,16 +122,16 @@ function writesAsOneState(): void {
     expect(await ok('get /big/ --prefix --keys-only')).not.toContain('quorate-writing')
   })
 
-  test('followers go on, and say so, when the markers of a failed write expire', async () => {
+  test('followers reject an unfinished write until a setting changes', async () => {
     await ok(apply('/dead/'), many('old'))
     const { states, problems } = await follow('/dead/')
-    midway(() => Promise.reject(new Error('killed')))
-    expect((await quorate(apply('/dead/'), many('new'))).code).toBe(1)
-    expect(states).toEqual(['old'])
-    const [, lease] = /quorate-writing-(\w+)/.exec(await ok('get /dead/ --prefix --keys-only'))!
-    await ok(`lease revoke ${lease}`)
-    await expect.poll(() => states).toEqual(['old', 'new,old'])
-    expect(problems).toEqual([expect.stringContaining('has stopped halfway')])
+    const expire = await failMidway('/dead/')
+    await expire()
+    await expect.poll(() => problems).toEqual([expect.stringMatching(UNFINISHED)])
+    const db = await open({ endpoints })
+    await db.put('/dead/lock', '', { lease: await db.lease({ ttl: 600 }) })
+    await ok(apply('/dead/'), many('new'))
+    await expect.poll(() => states).toEqual(['old', 'new'])
   })
 
   test('--if-unchanged-since refuses a put or a deletion, but not a lock or another folder', async () => {
@@ -174,6 +186,60 @@ describe('one member', () => {
     return () => server.stop()
   })
   writesAsOneState()
+
+  test.each([
+    ['/before/', false],
+    ['/after/', true],
+  ])(
+    'a repeat %s the expiry also reaches a folder that it leaves as it is',
+    async (top, isLate) => {
+      await ok(apply(top), many('old', 50))
+      const all = [await follow(top), await follow(`${top}a/`)]
+      const expire = await failMidway(top, many('new', 50))
+      if (isLate) await expire()
+      const settings = operator({ endpoints }).service(SettingsService)
+      const waiting = async () =>
+        (await settings.watchers({ key: k(`${top}a/k0`) })).watches.map((one) => one.report)
+      const report = {
+        awaitsWriter: true,
+        ...(isLate && { reason: expect.stringMatching(/half/) }),
+      }
+      await expect.poll(waiting).toMatchObject([report, report])
+      await ok(apply(top), many('new', 50))
+      if (!isLate) await expire()
+      for (const { states } of all) await expect.poll(() => states).toEqual(['old', 'new'])
+    },
+  )
+
+  test.each([
+    ['apply', apply('/apply/', WAIT)],
+    ['revert', 'revert /revert/ --prefix --at now'],
+  ])('%s with nothing left to write ends the rejection', async (name, line) => {
+    await ok(apply(`/${name}/`), '{"a": "old"}')
+    const { states } = await follow(`/${name}/`)
+    const db = await open({ endpoints })
+    const lease = await db.lease({ ttl: 600 })
+    await db.put(`/${name}/a.quorate-writing-1`, '', { lease })
+    await db.put(`/${name}/a`, 'new')
+    await lease.revoke()
+    await expect.poll(() => ok(`watchers /${name}/`)).toContain('REJECTED')
+    await ok(line, '{"a": "new"}')
+    await expect.poll(() => states).toEqual(['old', 'new'])
+  })
+
+  test('a refused marker stops an apply unless it is forced, but never a revert', async () => {
+    await ok(apply('/full/'), '{"n": 1}')
+    const { header } = await operator({ endpoints }).maintenance.status({})
+    const spy = vi.spyOn(RemoteKeys.prototype, 'grant').mockRejectedValue(etcdError('no-space'))
+    onTestFinished(() => spy.mockRestore())
+    expect(await quorate(apply('/full/'), many('new'))).toEqual({
+      code: 1,
+      text: expect.stringMatching(/after writing 0 of 450 keys: .*--force/),
+    })
+    expect(await ok(apply('/full/', '--force'), many('new'))).toContain('Wrote 450 keys')
+    const undo = `revert /full/ --prefix --rev ${header!.revision} --yes`
+    expect(await ok(undo)).toMatch(/Reverted 450 keys.*may see a part of this write/s)
+  })
 
   test('markers pass schemas and quotas, stay out of the history, and spare a small write', async () => {
     await ok('schema set /q/** -', '{"type": "string", "minLength": 3}')

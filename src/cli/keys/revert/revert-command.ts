@@ -53,8 +53,9 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
       print(await undoneMessageLines(client, range, past.revision))
     warnOfRoom(reviewed)
     for (const problem of problems.slice(0, SHOWN)) warn(visible(problem))
-    if (total === 0 || flags.dryRun) return refused.skipped > 0 ? EXIT_KEYS_LEFT : 0
-    if (!flags.yes) await confirm(invocation, `Revert ${keysText(total - refused.skipped)}?`)
+    if (flags.dryRun) return refused.skipped > 0 ? EXIT_KEYS_LEFT : 0
+    if (total > 0 && !flags.yes)
+      await confirm(invocation, `Revert ${keysText(total - refused.skipped)}?`)
     const { code } = await writeReviewed(invocation, goal, reviewed, {
       doing: 'reverting',
       done: 'Reverted',

@@ -115,12 +115,7 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
   return (await writeAndWait(invocation, goal, reviewed, flags.wait)) || left
 }
 
-async function write(
-  invocation: FileInvocation,
-  goal: Goal,
-  reviewed: Review,
-): Promise<WriteResult> {
-  if (reviewed.total === 0) return { code: 0, revision: reviewed.base, undo: [] }
+function write(invocation: FileInvocation, goal: Goal, reviewed: Review): Promise<WriteResult> {
   const folder = folderOf(invocation.args[0])
   return writeReviewed(invocation, goal, reviewed, {
     doing: 'writing',
@@ -217,6 +212,7 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
     count: entries.length,
     source,
     isPruned,
+    needsMarkers: !invocation.flags.force,
     async *state(): KeyPages {
       for (let at = 0; at < entries.length; at += PAGE_KEYS) {
         yield entries.slice(at, at + PAGE_KEYS).map(recordOf)
