@@ -8,7 +8,6 @@ export const KEYS_MAX = 1_000_000
 export const DEPTH_MAX = 64
 
 const NAME_SHOWN = 200
-const WARNINGS_MAX = 20
 
 export interface FileReadOptions {
   /** The active Spring profiles. */
@@ -53,8 +52,6 @@ export class FileKeys {
   readonly leased: Bytes[] = []
   /** The part of `leased` that only looks so, and may be data. */
   readonly doubtful: Bytes[] = []
-  /** The first places at which the keys may not be what the author meant. */
-  readonly warnings: string[] = []
   readonly entries: FileEntry[] = []
   readonly #lines = new Map<Bytes, number | undefined>()
   #bytes = 0
@@ -69,11 +66,6 @@ export class FileKeys {
 
   has(key: Bytes): boolean {
     return this.#lines.has(key)
-  }
-
-  warn(warning: string): void {
-    if (this.warnings.length < WARNINGS_MAX) this.warnings.push(warning)
-    else this.warnings[WARNINGS_MAX] = 'there are more such warnings'
   }
 }
 

@@ -19,6 +19,7 @@ import {
 import { textOfFile, type Decoding } from './file-text.ts'
 import { readJson } from './json-format.ts'
 import { readProperties, writeProperties } from './properties-format.ts'
+import { isCondition, UNCONDITIONAL } from './spring-profiles.ts'
 import { EMPTY_MAP, nestedJson } from './value-tree.ts'
 import { readYaml } from './yaml-format.ts'
 import { writeYaml } from './yaml-writer.ts'
@@ -56,7 +57,9 @@ export function writeKeys(
   format: FileFormat,
   options: FileWriteOptions = {},
 ): Uint8Array<ArrayBuffer> {
-  const file = new TextEncoder().encode(FORMATS[format].write(entries, options))
+  const hasCondition = format !== 'json' && entries.some(({ key }) => isCondition(key))
+  const heading = hasCondition ? `${UNCONDITIONAL}\n` : ''
+  const file = new TextEncoder().encode(heading + FORMATS[format].write(entries, options))
   const read = new Map(readKeys(file, format).entries.map(({ key, value }) => [key, value]))
   // `nested` drops an empty map that other keys have filled.
   const lost = entries.find(({ key, value }) => (read.get(key) ?? EMPTY_MAP) !== value)

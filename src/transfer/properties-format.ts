@@ -36,7 +36,8 @@ export function readProperties(text: string, { profiles }: FileReadOptions): Fil
   const hasCondition = properties.some(({ key }) => isCondition(key))
   if (profiles === undefined && !hasCondition) return keysOf(properties)
   const documents = documentsOf(properties, text.split('\n'))
-  if (profiles === undefined && documents.length === 1) return soleDocument(keysOf(properties))
+  if (profiles === undefined && documents.length === 1)
+    return soleDocument(keysOf(properties), text)
   return mergeProfiles(documents.map(keysOf), profiles)
 }
 

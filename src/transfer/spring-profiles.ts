@@ -15,6 +15,9 @@ const ON_PLATFORM = 'spring.config.activate.oncloudplatform'
 const INCLUDE = 'spring.profiles.include'
 const GROUP = 'spring.profiles.group.'
 
+/** Starts the export of a folder that stores a condition, so that `apply` restores that key. */
+export const UNCONDITIONAL = '# quorate: Spring conditions are ordinary keys here'
+
 export function isCondition(key: string): boolean {
   const property = propertyOf(key)
   return ON_PROFILE.includes(property) || property === ON_PLATFORM
@@ -25,17 +28,16 @@ export function mergeProfiles(
   documents: readonly FileKeys[],
   chosen?: readonly string[],
 ): FileKeys {
-  const parts = documents.map((keys) => ({ keys, properties: propertiesOf(keys.entries) }))
-  const all = parts.map(({ properties }) => properties)
+  const all = documents.map(({ entries }) => propertiesOf(entries))
   if (all.some((properties) => properties.has(ON_PLATFORM))) {
     throw new FileError('a document depends on on-cloud-platform; give it a profile instead')
   }
   const shared = merge(all.filter((properties) => conditionOf(properties) === ''))
   checkChoice(all, shared, chosen)
   const active = activeProfiles(shared, chosen)
-  const applying = parts.filter(({ properties }) => applies(properties, active))
+  const applying = all.filter((properties) => applies(properties, active))
   const merged = new FileKeys()
-  for (const { keys, properties } of applying) {
+  for (const properties of applying) {
     if (
       namesIn(properties, INCLUDE).some((name) => !active.has(name)) &&
       conditionOf(properties) !== ''
@@ -44,26 +46,18 @@ export function mergeProfiles(
         `a profile includes ${namesIn(properties, INCLUDE).join()}; add that to --profile`,
       )
     }
-    for (const warning of keys.warnings) merged.warn(warning)
   }
-  for (const [property, entries] of merge(applying.map(({ properties }) => properties))) {
+  for (const [property, entries] of merge(applying)) {
     if (!isCondition(property)) for (const { key, value } of entries) merged.add(key, value)
   }
   return merged
 }
 
-/** Returns a file's only document as it is, with a warning if Spring would not always apply it. */
-export function soleDocument(keys: FileKeys): FileKeys {
+/** Returns a file's only document as it is. Throws if Spring would not always apply it. */
+export function soleDocument(keys: FileKeys, text: string): FileKeys {
   const properties = propertiesOf(keys.entries.filter(({ key }) => isCondition(key)))
-  const condition = conditionOf(properties)
-  if (properties.has(ON_PLATFORM)) {
-    keys.warn('the file depends on on-cloud-platform, but all of its keys are used')
-  } else if (condition !== '') {
-    keys.warn(
-      `the file is only for the Spring profiles ${JSON.stringify(condition.slice(0, 100))}, but all of its keys are used; choose with --profile`,
-    )
-  }
-  return keys
+  const isConditional = properties.has(ON_PLATFORM) || conditionOf(properties) !== ''
+  return isConditional && !text.startsWith(UNCONDITIONAL) ? mergeProfiles([keys]) : keys
 }
 
 export function checkDocumentCount(count: number): void {

@@ -92,11 +92,10 @@ export class TreeWalk {
       }
       for (const [name, [value, line]] of fields) {
         const key = (folder + name) as Bytes
-        if (isSplit(name, fields)) keys.warn(`line ${line}: ${slashWarning(name)}`)
-        if (isNull(value)) keys.warn(`line ${line}: ${nullWarning(key, value)}`)
+        if (isSplit(name, key, fields)) throw slashError(name, line)
         if (value.type === 'list') keys.isVerbatim = false
         if (value.type === 'map') visit(value, `${key}/`, depth + 1)
-        else keys.add(key, value.type === 'scalar' ? value.value : this.#json(value, depth), line)
+        else keys.add(key, value.type === 'scalar' ? textOf(value) : this.#json(value, depth), line)
       }
     }
     if (root !== undefined) visit(root, '', 0)
@@ -151,22 +150,25 @@ export class TreeWalk {
   }
 }
 
-/** An export keeps a slash at the start of a name, and below a name that has a value. */
-function isSplit(name: Bytes, siblings: ReadonlyMap<Bytes, unknown>): boolean {
+/**
+ * An export keeps a slash at the start of a name, below a name that has a value, in Spring's
+ * brackets, and in a key that is too deep to nest.
+ */
+function isSplit(name: Bytes, key: Bytes, siblings: ReadonlyMap<Bytes, unknown>): boolean {
   const slash = name.indexOf('/', 1)
-  return slash !== -1 && !siblings.has(name.slice(0, slash) as Bytes)
+  if (slash === -1 || siblings.has(name.slice(0, slash) as Bytes)) return false
+  const isOutside = name.replaceAll(/\[[^[\]]*\]/g, '[]').includes('/', 1)
+  return isOutside && key.split('/', DEPTH_MAX).length < DEPTH_MAX
 }
 
-function slashWarning(name: Bytes): string {
-  return `the slash in ${nameOf(name)} makes a subfolder; to keep the name whole, write its map as JSON in quotes`
+function slashError(name: Bytes, line: number): FileError {
+  const advice = 'nest the names, or to keep this one whole, write its map as JSON in quotes'
+  return new FileError(`the slash in ${nameOf(name)} would make a subfolder; ${advice}`, line)
 }
 
-function isNull(node: Tree): node is Scalar & { readonly isPlain: true } {
-  return node.type === 'scalar' && node.isPlain && NULL_WORD.test(node.value)
-}
-
-function nullWarning(key: Bytes, { value }: Scalar): string {
-  return `${nameOf(key)} gets the text "${value}"; remove the key, or quote the text if you mean it`
+/** A null means the same as a name without a value. */
+function textOf({ value, isPlain }: Scalar): Bytes {
+  return isPlain && NULL_WORD.test(value) ? ('' as Bytes) : value
 }
 
 /**

@@ -29,7 +29,7 @@ const ITEM_START = /(?<=(?:^|[[{,])[ \t-]*)/my
 export function readYaml(text: string, { profiles }: FileReadOptions): FileKeys {
   const roots = treesOf(text).filter((root) => root.type !== 'scalar' || root.value !== '')
   const [root, second] = roots
-  if (second === undefined && profiles === undefined) return soleDocument(keysOfTree(root))
+  if (second === undefined && profiles === undefined) return soleDocument(keysOfTree(root), text)
   const documents = documentsOf(roots)
   const hasCondition = documents.some(({ entries }) => entries.some(({ key }) => isCondition(key)))
   if (hasCondition || profiles !== undefined) return mergeProfiles(documents, profiles)
@@ -76,7 +76,7 @@ function treesOf(source: string): readonly Tree[] {
     if (event.type === EVENT_ID.SCALAR) {
       const typed = yaml.getScalarValue(text, event)
       const value = tag === '!!binary' ? binaryOf(typed, line) : encodeParsed(typed, line)
-      const isPlain = event.style === yaml.SCALAR_STYLE.PLAIN && tag === ''
+      const isPlain = event.style === yaml.SCALAR_STYLE.PLAIN && (tag === '' || tag === '!!null')
       if (isPlain && ODD_SPACE.test(typed)) {
         const { valueStart: start, valueEnd: end } = event
         refuseOddSpace(text.slice(start, end), IN_YAML[placeOf(text, start, end)], line)

@@ -7,7 +7,7 @@ import * as yaml from 'js-yaml'
 import { toArray, toText, type Bytes } from './byte-text.ts'
 import { BYTES_MAX, tooLarge, type FileEntry, type FileWriteOptions } from './file-keys.ts'
 import { IN_NAME } from './odd-spaces.ts'
-import { EMPTY_MAP, nested, type Nested } from './value-tree.ts'
+import { EMPTY_MAP, nested, NULL_WORD, type Nested } from './value-tree.ts'
 
 const SCHEMA = yaml.FAILSAFE_SCHEMA.withTags(yaml.realMapTag, yaml.binaryTag, yaml.mergeTag)
 const PART_KEYS = 1000
@@ -77,7 +77,7 @@ function dump(map: Nested, isVerbatim: boolean): string {
             dumpable(value === EMPTY_MAP && !isVerbatim ? new Map() : value),
           ]),
         )
-  const options = { schema: SCHEMA, lineWidth: -1, noRefs: true, transform: quoteOddNames }
+  const options = { schema: SCHEMA, lineWidth: -1, noRefs: true, transform: quoteOddTexts }
   try {
     return yaml.dump(dumpable(map), { ...options, maxOutputLength: BYTES_MAX })
   } catch (error) {
@@ -86,11 +86,13 @@ function dump(map: Nested, isVerbatim: boolean): string {
   }
 }
 
-function quoteOddNames(documents: yaml.Document[]): void {
+function quoteOddTexts(documents: yaml.Document[]): void {
   yaml.visit(documents, (node) => {
-    for (const { key } of node.kind === 'mapping' ? node.items : []) {
+    for (const { key, value } of node.kind === 'mapping' ? node.items : []) {
       if (key.kind === 'scalar' && IN_NAME.test(key.value))
         key.style = yaml.SCALAR_STYLE.DOUBLE_QUOTED
+      if (value.kind === 'scalar' && NULL_WORD.test(value.value))
+        value.style = yaml.SCALAR_STYLE.DOUBLE_QUOTED
     }
   })
 }

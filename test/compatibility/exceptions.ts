@@ -64,6 +64,14 @@ export const EXCEPTIONS: readonly Exception[] = [
       path === '.exported' && now === undefined && /\w=\\"[^=]*\\\\/.test(JSON.stringify(old)),
   },
   {
+    name: 'a bare null in YAML is the empty value, so export quotes that text',
+    reason: 'A program got the password "null".',
+    covers: ({ question, path, old, now }) =>
+      (/^\.stored\.\d+\.1$/.test(path) && /^(null|~)$/.test(String(old)) && now === '') ||
+      (path.startsWith('.exported.') &&
+        (question.startsWith('/a.yaml/') ? /null|~/ : /: (null|~)$/m).test(String(old))),
+  },
+  {
     name: 'a lower bound for the revision at a compacted time',
     reason: 'A search for the changes since that time skipped those that a compaction had kept.',
     covers: ({ kind, path, old, now }) =>

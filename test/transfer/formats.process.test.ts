@@ -29,7 +29,7 @@ const pieces = (...units: string[]): fc.Arbitrary<string> =>
 const text = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 5 }),
   pieces(...'a/ \n\r\t#:=\'"`\\$!-{[,', '<<', '---', '\ufeff', '\u2028', '\x85', 'é'),
-  fc.constantFrom('010', 'no', 'null', '~', '__proto__', '<<', 'a', 'a/b', 'a/'),
+  fc.constantFrom('010', 'no', 'null', 'Null', 'NULL', '~', '__proto__', '<<', 'a', 'a/b', 'a/'),
 )
 const utf8 = text.map(fromText)
 const anyBytes = fc.oneof(utf8, pieces('/', '\xff', '\0', 'a') as fc.Arbitrary<Bytes>)
@@ -177,7 +177,7 @@ describe('variables', () => {
 })
 
 describe('reading', () => {
-  const TYPED = ['010', '1.10', 'no', '12345678901234567890', '2025-01-31', '1e3', 'null']
+  const TYPED = ['010', '1.10', 'no', '12345678901234567890', '2025-01-31', '1e3']
 
   test.each([
     ['yaml', (value: string) => `k: ${value}`],

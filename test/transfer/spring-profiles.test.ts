@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { readKeys, type FileFormat } from '../../src/transfer/formats.ts'
+import { fromText } from '../../src/transfer/byte-text.ts'
+import { readKeys, writeKeys, type FileFormat } from '../../src/transfer/formats.ts'
 import { matchesProfiles } from '../../src/transfer/profile-expression.ts'
 
 function read(format: FileFormat, text: string, profiles?: string[]): object {
@@ -45,13 +46,10 @@ test('groups and includes activate more profiles', () => {
   expect(read('properties', file, ['live'])).toMatchObject({ a: '3', b: '2' })
 })
 
-test('a file needs no profile if it has one document, or only a comment like a separator', () => {
+test('a file needs no profile if it has no condition, and a continued line is no separator', () => {
   expect(read('properties', 'a=1\n#---\nb=2')).toEqual({ a: '1', b: '2' })
-  expect(read('properties', `${ON}=dev\na=\\\n#---\nb=2`)).toEqual({
-    [ON]: 'dev',
-    a: '#---',
-    b: '2',
-  })
+  expect(read('properties', `${ON}=dev\na=\\\n#---\nb=2`, ['dev'])).toEqual({ a: '#---', b: '2' })
+  expect(read('properties', `${ON}=dev\na=\\\n#---\nb=2`, ['default'])).toEqual({})
 })
 
 test.each([
@@ -86,15 +84,23 @@ test.each(['a && b || c', 'a &| b', '||', '()', 'a b', 'a & !', 'a)'])(
 )
 
 test.each<[FileFormat, string, string]>([
-  ['yaml', `${ON}: dev\na: 1`, 'the Spring profiles "dev"'],
-  ['yaml', '---\nspring:\n  profiles: [dev, test]\n---\n', 'the Spring profiles "dev,test"'],
-  ['properties', `${ON}=!prod\na=1`, 'the Spring profiles "!prod"'],
+  ['yaml', `${ON}: dev\na: 1`, 'profiles dev; choose with --profile'],
+  ['yaml', '---\nspring:\n  profiles: [dev, test]\n---\n', 'profiles dev, test; choose'],
+  ['properties', `${ON}=!prod\na=1`, 'profiles prod; choose'],
   ['properties', 'spring.config.activate.on-cloud-platform=heroku', 'on-cloud-platform'],
-])('warns if it stores a single document with a condition (%#)', (format, text, warning) => {
-  expect(readKeys(Buffer.from(text), format).warnings).toEqual([expect.stringContaining(warning)])
+])('refuses a single document with a condition (%#)', (format, text, problem) => {
+  expect(() => read(format, text)).toThrow(problem)
 })
 
-test('does not warn of a document whose profile is chosen, or that has no condition', () => {
-  expect(readKeys(Buffer.from(`${ON}: dev`), 'yaml', { profiles: ['dev'] }).warnings).toEqual([])
-  expect(readKeys(Buffer.from('spring.profiles.active: dev'), 'yaml').warnings).toEqual([])
+test('reads a single document whose profile is chosen, or that has no condition', () => {
+  expect(read('yaml', `${ON}: dev\na: 1`, ['dev'])).toEqual({ a: '1' })
+  expect(read('yaml', 'spring.profiles.active: dev')).toEqual({ 'spring.profiles.active': 'dev' })
 })
+
+test.each(['yaml', 'properties'] as const)(
+  'reads back a stored condition from an export as %s',
+  (format) => {
+    const file = writeKeys([{ key: fromText(ON), value: fromText('dev') }], format)
+    expect(read(format, Buffer.from(file).toString())).toEqual({ [ON]: 'dev' })
+  },
+)

@@ -51,12 +51,19 @@ test('keeps every key of a list that says that it has no leases', () => {
   expect(json(file).entries.map(({ key }) => key)).toEqual(keys)
 })
 
-test('warns of a slash in a name and of null, but not of their safe forms', () => {
-  expect(yaml('notes:\n  prometheus.io/scrape: "true"\npassword: null').warnings).toEqual([
-    expect.stringContaining('line 2: the slash in "prometheus.io/scrape" makes a subfolder'),
-    expect.stringContaining('line 3: "password" gets the text "null"'),
-  ])
-  expect(yaml(`notes: '{"a/b": 1}'\ndb: on\ndb/host: a\n/c: "null"`).warnings).toEqual([])
+test('refuses a slash in a name, except where an export writes one', () => {
+  expect(() => yaml('notes:\n  prometheus.io/scrape: "true"')).toThrow(
+    'line 2: the slash in "prometheus.io/scrape" would make a subfolder',
+  )
+  expect(() => json('{"a/b": 1}')).toThrow('the slash in "a/b"')
+  const file = `notes: '{"a/b": 1}'\ndb: on\ndb/host: a\n/c: 1\n"cors[/api/**].age": 1`
+  expect(yaml(file).entries).toHaveLength(5)
+})
+
+test('stores null as the empty value, except in quotes or in a list', () => {
+  const file = 'a: null\nb: ~\nc: Null\nd: NULL\ne: !!null null\nf: "null"\ng: [null]'
+  expect(valuesOf(yaml(file))).toEqual(['', '', '', '', '', 'null', '[null]'])
+  expect(valuesOf(json('{"a": null, "b": "null"}'))).toEqual(['', 'null'])
 })
 
 test("takes a closing bracket in its key's column, and changes no text", () => {

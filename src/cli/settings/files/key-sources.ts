@@ -6,7 +6,6 @@ import { existsSync } from 'node:fs'
 import { keysText } from '../../../base/amounts.ts'
 import { isMarkKey, liveStateText } from '../../../base/mark-keys.ts'
 import { UsageError } from '../../../base/usage-error.ts'
-import { visible } from '../../../base/visible-text.ts'
 import type { EtcdClient } from '../../../client/etcd-client.ts'
 import { RemoteKeys } from '../../../revert/remote-keys.ts'
 import type { Bytes } from '../../../transfer/byte-text.ts'
@@ -104,9 +103,8 @@ export async function sourceOf({
   })
 }
 
-function printWarnings(path: string, { leased, warnings }: FileKeys, placed: PlacedKeys): void {
+function printWarnings(path: string, { leased }: FileKeys, placed: PlacedKeys): void {
   const { entries, outside, doubtful } = placed
-  for (const warning of warnings) warn(`Warning: ${visible(warning)}`)
   const heading = `skipping ${keysText(leased.length)} of leases or locks`
   listLines(heading, leased.length, leased.slice(0, 3)).forEach(warn)
   if (doubtful > 0) {

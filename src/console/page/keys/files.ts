@@ -58,7 +58,7 @@ async function importOf(
   const first = keys.leased[0]
   const leased = first === undefined ? [] : [t('importLeased', { count, key: shown(first) })]
   const others = outside === 0 ? [] : [t('importOutside', { count: outside })]
-  const notes = [...others, ...leased, ...keys.warnings]
+  const notes = [...others, ...leased]
   const placement = { from, move: (into: Bytes, own?: Bytes) => importOf(source, keys, into, own) }
   return { name: folder, isFolder: true, source, origin: from, entries, surplus, notes, placement }
 }

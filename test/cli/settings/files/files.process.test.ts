@@ -259,16 +259,15 @@ describe('with Quorate', () => {
     expect(await apply('--lock-keys', 'write')).toEqual([0, { 1767225600000: 'new' }])
   })
 
-  test('apply takes --profile and --format consul, and prints the warnings of a file', async () => {
+  test('apply takes --profile and --format consul', async () => {
     const spring = file('spring.yaml', 'a: null\n---\nspring.profiles: dev\nb: 2')
-    const { err } = await quorate('apply', '/s/', spring, '--profile', 'default,dev', '--yes')
-    expect(err).toContain('Warning: line 1: "a" gets the text "null"')
+    await mustSucceed(quorate('apply', '/s/', spring, '--profile', 'default,dev', '--yes'))
     const consul = file('consul.json', '[{"key": "s/c", "value": "aGk="}]')
     expect((await quorate('apply', '/s/', consul, '--profile', 'dev')).err).toContain(
       'needs a YAML',
     )
     await mustSucceed(quorate('apply', '/s/', consul, '--format', 'consul', '--yes'))
-    expect(await contents('/s/')).toEqual({ a: 'null', b: '2', c: 'hi' })
+    expect(await contents('/s/')).toEqual({ a: '', b: '2', c: 'hi' })
   })
 
   test("a link may lead into a ConfigMap's data, but into no other hidden name", async () => {
