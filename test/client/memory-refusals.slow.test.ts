@@ -102,7 +102,11 @@ describe.each([
   test('settings report the reason once, and then follow their folder', async () => {
     const { endpoints } = await memberWith([refusal, refusal, sends(CREATED, eventsAt(8))])
     const problems: string[] = []
-    const config = await watchConfig('app/', { endpoints, onProblem: (one) => problems.push(one) })
+    const config = await watchConfig('app/', {
+      endpoints,
+      allowEmpty: true,
+      onProblem: (one) => problems.push(one),
+    })
     onTestFinished(() => config.close())
     await expect.poll(() => config.value).toEqual({ a: 'new' })
     expect(problems.filter((problem) => problem.includes(REASON))).toEqual([

@@ -38,8 +38,6 @@ export interface FollowerOptions {
   readonly optional: readonly Key[]
   /** Tells the user how to allow an empty folder, as in "add --allow-empty". */
   readonly emptyAdvice: string
-  /** Lets a folder be empty until it has had settings. */
-  readonly startsEmpty?: boolean
   /** Applies each revision in turn. By default, only the newest state waits for the consumer. */
   readonly appliesEachRevision?: boolean
   readonly cacheFile?: string | undefined

@@ -180,11 +180,10 @@ export class StateKeeper {
     const retracted = this.#retracted
     if (retracted && hasSameLayers(state, retracted.state)) return retracted.reason
     this.#retracted = undefined
-    const { folders, optional, startsEmpty, emptyAdvice } = this.#options
-    const missing = folders.find((folder, i) => {
-      if (state.layers[i]?.length !== 0 || optional.includes(folder)) return false
-      return !startsEmpty || (lastGood?.layers[i]?.length ?? 0) > 0
-    })
+    const { folders, optional, emptyAdvice } = this.#options
+    const missing = folders.find(
+      (one, i) => state.layers[i]?.length === 0 && !optional.includes(one),
+    )
     if (missing === undefined) return undefined
     return `${decodeKey(missing)} has no settings; check its name and its history, or ${emptyAdvice}`
   }

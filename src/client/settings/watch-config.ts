@@ -27,8 +27,6 @@ export async function watchConfig<Value = Record<string, unknown>>(
   const follower: ConfigFollower = new ConfigFollower(following, holder)
   const close = (): Promise<void> => follower.close()
   await follower.start()
-  const isEmpty = holder.current?.state.layers.every((layer) => layer.length === 0)
-  if (isEmpty && following.optional.length === 0) follower.warn('the folder has no settings')
   return {
     get value() {
       return holder.current?.value as Value
@@ -53,8 +51,6 @@ function followerOptions<Value>(
     folders: prefixes.map((folder) => names.key(folder)),
     optional: optional.map((folder) => names.key(folder)),
     emptyAdvice: prefixes.length > 1 ? 'list it in the option "optional"' : 'set "allowEmpty"',
-    // An empty object is plain to see, but settings without one layer would look complete.
-    startsEmpty: prefixes.length === 1,
     appliesEachRevision: true,
     cacheFile,
     name: name === undefined ? name : asText(name, 'the option "name"'),

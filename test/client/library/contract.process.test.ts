@@ -162,7 +162,12 @@ for (const { name, needs, start } of SERVERS) {
       const cacheFile = join(bed.temporaryDirectory(), 'cache')
       await using config = await watchConfig('/conf', { ...staging, cacheFile })
       expect(config.value).toEqual({ stage: 'staging' })
-      await using other = await watchConfig('/conf', { ...production, namespace: 'x', cacheFile })
+      await using other = await watchConfig('/conf', {
+        ...production,
+        namespace: 'x',
+        cacheFile,
+        allowEmpty: true,
+      })
       expect(other.value).toEqual({})
 
       await using _outside = await registerService({ ...production, name: 'web', port: 1, ttl })

@@ -105,14 +105,12 @@ test('reports a cache file that it cannot write, and leaves no copy of the value
   mkdirSync(cacheFile)
   await using config = await watchConfig('/c/', {
     endpoints: server.endpoints,
+    allowEmpty: true,
     cacheFile,
     onProblem,
   })
   expect([config.value, readdirSync(folder)]).toEqual([{}, ['cache']])
-  expect(onProblem.mock.calls).toEqual([
-    [expect.stringContaining('EISDIR')],
-    ['/c/: the folder has no settings'],
-  ])
+  expect(onProblem.mock.calls).toEqual([[expect.stringContaining('EISDIR')]])
 })
 
 async function setUp(values: Record<string, string>) {
@@ -243,14 +241,15 @@ test('reports a new cause of an outage that lasts', async () => {
   })
   const onProblem = vi.fn()
   const problems = (): string => onProblem.mock.calls.join('\n')
-  await using _ = await watchConfig('/c', { endpoints, onProblem })
+  await using _ = await watchConfig('/c', { endpoints, onProblem, allowEmpty: true })
   await expect.poll(problems).toContain('stopping')
   cause = 'distrusted'
   await expect.poll(problems).toContain('distrusted')
 })
 
-test('refuses to start with an empty layer, unless that is optional', async () => {
+test('refuses to start with an empty folder or layer, unless that is optional', async () => {
   const { write, options, problems } = await setUp({ '/shared/x': '1' })
+  await expect(watchConfig('/typo', options)).rejects.toThrow('/typo/ has no settings')
   const layers = ['/shared', '/canary']
   await expect(watchConfig(layers, options)).rejects.toThrow('/canary/ has no settings')
   await using config = await watchConfig(layers, { ...options, optional: ['/canary'] })
@@ -324,7 +323,7 @@ test('backs off, and reports once, when the server cancels every watch', async (
     answer(stream, encodeWatchResponse({ created: true, canceled: true, cancelReason: 'no' }))
   })
   const onProblem = vi.fn()
-  await using _ = await watchConfig('/c', { endpoints, onProblem })
+  await using _ = await watchConfig('/c', { endpoints, onProblem, allowEmpty: true })
   await expect.poll(() => timesMs.length).toBeGreaterThan(5)
   // The fifth pause is 400 ms, and a slow machine only makes it longer.
   expect(timesMs[5]! - timesMs[4]!).toBeGreaterThan(300)
