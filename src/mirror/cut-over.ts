@@ -12,7 +12,7 @@ import type { ImportProgress } from './position-key.ts'
 import type { Section } from './sections.ts'
 import { ImportOverError } from './start-checks.ts'
 import type { TargetWriter } from './target-writer.ts'
-import { addUsers, hasUsersOrRoles } from './users.ts'
+import { addUsers, hasUsersOrRoles, refuseNamesakes } from './users.ts'
 
 /** The result of a comparison that found no difference. */
 export interface EqualState {
@@ -90,6 +90,14 @@ function authStatusOf(to: EtcdClient): Promise<{ enabled: boolean; authRevision:
 /** Whether all keys are copied unrenamed. Permissions name keys, and some leases have no keys. */
 function isWhole(sections: readonly Section[]): boolean {
   return sections.some(({ from, to }) => from === '' && to === '')
+}
+
+/** Runs before a cutover writes. If a cluster hides its users, `carryUsers` reports that. */
+export async function checkUsers({ source, to, sections, cutsOver }: SessionParts): Promise<void> {
+  if (!cutsOver || !isWhole(sections)) return
+  await refuseNamesakes(source, to).catch((error: unknown) => {
+    if (!(error instanceof CallError) || isTemporary(error)) throw error
+  })
 }
 
 /**

@@ -15,7 +15,7 @@ import { lacksRoom, withRoomAdvice, type BulkWriter } from '../client/errors/no-
 import { isRefusal } from '../client/errors/refusals.ts'
 import { ONE_SERVER, RetryPauses } from '../client/retries/retry-pauses.ts'
 import { isTemporary } from '../client/retries/retry-policy.ts'
-import { enableAuth, unfinishedCutover } from './cut-over.ts'
+import { checkUsers, enableAuth, unfinishedCutover } from './cut-over.ts'
 import { ImportOverError, type ImportRun, readProgress, takePositionKey } from './start-checks.ts'
 import type { CutoverSummary, ImportOptions, ImportPorts, SessionParts } from './options.ts'
 import { ImportSession } from './session.ts'
@@ -63,6 +63,7 @@ export async function runImport(
 async function runSession(parts: SessionParts, run: ImportRun): Promise<CutoverSummary> {
   const found = await readProgress(parts)
   const unfinished = found && (await unfinishedCutover(parts, found, run.owner))
+  if (run.stage === 'new' && !found?.isOver) await checkUsers(parts)
   return unfinished ?? new ImportSession(parts, await takePositionKey(parts, run, found)).run()
 }
 

@@ -8,6 +8,7 @@
 
 import { randomUUID } from 'node:crypto'
 import type { AuthState, RoleState, UserState } from '../auth/auth-state.ts'
+import { ROOT_ROLE, ROOT_USER } from '../auth/auth-store.ts'
 import { NO_PROGRESS } from '../base/progress.ts'
 import type { EtcdClient } from '../client/etcd-client.ts'
 import { isRefusal, type RefusalName } from '../client/errors/refusals.ts'
@@ -20,13 +21,43 @@ import { withTemporaryFile } from '../server/etcd-files/temporary-file.ts'
 const PROBE_USER = 'quorate-import-probe'
 /**
  * An empty role with this prefix marks a user who may still have the random password, so that an
- * interrupted import does not mistake it for one of the target's own users.
+ * interrupted import does not mistake it for one of the target's own users. The prefix alone marks
+ * that roles and users may still lack some of their rights.
  */
 const UNFINISHED = 'quorate-import-unfinished:'
 
 export async function hasUsersOrRoles(source: EtcdClient): Promise<boolean> {
   const { users, roles } = await listNames(source)
   return users.size + roles.size > 0
+}
+
+/** Throws if both clusters have a role or a user whose rights differ, since copying merges them. */
+export async function refuseNamesakes(source: EtcdClient, to: EtcdClient): Promise<void> {
+  const [wanted, present] = [await listNames(source), await listNames(to)]
+  for (const [kind, root] of [
+    ['role', ROOT_ROLE],
+    ['user', ROOT_USER],
+  ] as const) {
+    for (const name of present[`${kind}s`]) {
+      if (name === root || !wanted[`${kind}s`].has(name)) continue
+      const [all, held] = [await rightsOf(source, kind, name), await rightsOf(to, kind, name)]
+      const mayStay = held.size === all.size || present.roles.has(UNFINISHED)
+      if (mayStay && [...held].every((right) => all.has(right))) continue
+      throw new Error(
+        `the ${kind} ${JSON.stringify(name)} has other rights on the target than on the source; ` +
+          'delete it on the target, or give it the same rights',
+      )
+    }
+  }
+}
+
+async function rightsOf(
+  { auth }: EtcdClient,
+  kind: 'role' | 'user',
+  name: string,
+): Promise<Set<string>> {
+  if (kind === 'user') return new Set((await auth.userGet({ name })).roles)
+  return new Set((await auth.roleGet({ role: name })).perm.map((one) => JSON.stringify(one)))
 }
 
 export function downloadUsers(source: EtcdClient, progress = NO_PROGRESS): Promise<AuthState> {
@@ -48,6 +79,7 @@ export async function addUsers(to: EtcdClient, { users, roles }: AuthState): Pro
   const needsHashes = missing.some(({ noPassword }) => !noPassword)
   if (present.users.has(PROBE_USER)) await to.auth.userDelete({ name: PROBE_USER })
   if (needsHashes && !(await storesHashes(to))) return false
+  await addRole(to, { name: UNFINISHED, permissions: [] })
   for (const role of roles) await addRole(to, role)
   for (const user of missing) await addUser(to, user)
   for (const { name: user, roles: granted } of users) {
@@ -55,6 +87,7 @@ export async function addUsers(to: EtcdClient, { users, roles }: AuthState): Pro
       await to.auth.userGrantRole({ user, role })
     }
   }
+  await to.auth.roleDelete({ role: UNFINISHED })
   return true
 }
 

@@ -210,8 +210,9 @@ describe('an import', () => {
     await put(from, 'key', 'old')
     const first = start(from, to)
     await until('a copy', () => first.lag.isInStep)
-    // Hold the cutover before it reads the source's users, until the first import has ended.
-    beforeCall(AuthService.userList, 1, async () => {
+    // Hold the cutover before it copies the users, until the first import has ended.
+    // The first two lists belong to its check for namesakes.
+    beforeCall(AuthService.userList, 3, async () => {
       await put(from, 'key', 'new')
       await first.end.catch(() => undefined)
     })
@@ -424,6 +425,32 @@ describe('an import', () => {
     await to.client.ok('Auth.AuthEnable', {})
     await to.client.ok('Auth.Authenticate', { name: 'root', password: 'x' })
     await to.client.ok('Auth.Authenticate', { name: 'own', password: 'y' })
+  })
+
+  test('refuses a role or a user with other rights, but finishes an interrupted copy of them', async () => {
+    const [from, to] = [await open(startServer()), await open(startServer())]
+    const grant = ({ client }: Side, key: string) =>
+      client.ok('Auth.RoleGrantPermission', { name: 'app', perm: { key: Buffer.from(key) } })
+    const cutOver = () => start(from, to, { cutsOver: true }).end
+    for (const { client } of [from, to]) {
+      await client.ok('Auth.RoleAdd', { name: 'app' })
+      await client.ok('Auth.UserAdd', { name: 'ann', options: { no_password: true } })
+    }
+    await put(from, 'a', '1')
+    await grant(from, 'a')
+    await from.client.ok('Auth.UserGrantRole', { user: 'ann', role: 'app' })
+    await grant(to, 'secret')
+    await expect(cutOver()).rejects.toThrow('the role "app" has other rights')
+    await to.client.ok('Auth.RoleDelete', { role: 'app' })
+    await expect(cutOver()).rejects.toThrow('the user "ann" has other rights')
+    expect(await contentsOf(to)).toEqual({})
+    await to.client.ok('Auth.UserDelete', { name: 'ann' })
+    beforeCall(AuthService.roleGrantPermission, 1, () => {
+      throw new Error('killed')
+    })
+    await expect(cutOver()).rejects.toThrow('killed')
+    expect(await cutOver()).toMatchObject({ users: 1, roles: 1 })
+    expect(await to.client.ok('Auth.RoleList', {})).toMatchObject({ roles: ['app'] })
   })
 
   test.each([
