@@ -3,6 +3,11 @@
 import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { RevisionInput } from '../../src/cli/keys/history/revision-program.ts'
+import {
+  decodeChangesResponse,
+  encodeChangesResponse,
+} from '../../src/codec/generated/historypb.ts'
 import { Follower } from '../../src/standby/follower.ts'
 import { builtEmbed } from '../console/built-embed.ts'
 import { saved } from '../recovery/own-backup.ts'
@@ -52,6 +57,16 @@ YYYY-MM-DD hh:mm:ss  2         -     /c/a  created 1       # 为什么 <b>
   )
   const messages = ['为什么 <b>', 'ticket 7', 'ticket 7', undefined, 'one\nline\x1b[2J', 'back']
   expect(await messagesOn(server)).toEqual(messages)
+})
+
+test.each([
+  [false, '••••••'],
+  [true, 'hunter3'],
+])('with --show-secrets=%s, the program of history --follow gets %s', (showSecrets, shown) => {
+  const input = new RevisionInput({ showSecrets })
+  const changes = [{ message: 'see postgres://u:hunter3@h/db' }]
+  input.add(decodeChangesResponse(encodeChangesResponse({ changes })).changes[0]!)
+  expect(JSON.parse(input.text!)).toMatchObject({ message: `see postgres://u:${shown}@h/db` })
 })
 
 test('a message that cannot be stored stops the write', async () => {

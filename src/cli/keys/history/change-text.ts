@@ -6,6 +6,7 @@ import { keyToBytes } from '../../../base/key.ts'
 import { localTime } from '../../../client/time/local-time.ts'
 import * as pb from '../../../codec/generated/historypb.ts'
 import { looksSecret, MASK } from '../../../transfer/secret-names.ts'
+import { maskSecrets } from '../../../transfer/secret-shapes.ts'
 import { columnWidths, padded } from '../../formats/columns.ts'
 import { leaseText, nameLine, quote } from '../../formats/go-text.ts'
 import { jsonText } from '../../formats/json.ts'
@@ -49,7 +50,7 @@ export function pageLines(
     const showsMessage = message !== '' && revision !== changes[at - 1]?.revision
     return [
       ...cellsOf(change, timeText, flags),
-      ...(showsMessage ? [`# ${nameLine(message)}`] : []),
+      ...(showsMessage ? [`# ${nameLine(shownMessage(message, flags))}`] : []),
     ]
   })
   return aligned([...headings, ...cells], widths).flatMap((row, at) => {
@@ -57,6 +58,10 @@ export function pageLines(
     if (change === undefined || !needsDiff(change, flags)) return [row]
     return [row, ...diffLines(change.previous?.data, change.value?.data, flags)]
   })
+}
+
+export function shownMessage(message: string, { showSecrets }: DiffFlags): string {
+  return showSecrets ? message : maskSecrets(message)
 }
 
 function needsDiff(change: pb.Change, flags: DiffFlags): boolean {

@@ -6,7 +6,7 @@ import { jsonLine } from '../../process/output.ts'
 import { textOfKey } from '../../process/raw-text.ts'
 import type { DiffFlags } from '../../formats/value-diff.ts'
 import { WITHOUT_LOGIN } from '../../run/variables.ts'
-import { revisionFields, summaryOf, typeOf } from './change-text.ts'
+import { revisionFields, shownMessage, summaryOf, typeOf } from './change-text.ts'
 
 /** The input lists changes up to these limits, and only counts the rest. */
 const LISTED = { changes: 1000, keyBytes: 1024 * 1024 }
@@ -26,7 +26,10 @@ export class RevisionInput {
   }
 
   add(change: Change): void {
-    this.#fields ??= revisionFields(change)
+    this.#fields ??= revisionFields({
+      ...change,
+      message: shownMessage(change.message, this.#flags),
+    })
     if (this.#changes.length >= LISTED.changes || this.#keyBytes >= LISTED.keyBytes) {
       this.#omitted++
       return

@@ -14,6 +14,7 @@ import { attachMessage, type MessageFlags } from '../../requests/message-flag.ts
 import { print, warn } from '../../process/output.ts'
 import { confirm } from '../../review/question.ts'
 import { keyOfText } from '../../process/raw-text.ts'
+import { shownMessage } from '../history/change-text.ts'
 import { pastOf, type Past, type PastFlags } from './past.ts'
 import { keyText, listLines, previewLines } from '../../formats/revert-text.ts'
 import {
@@ -50,7 +51,7 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
     print(reviewLines(invocation, past, reviewed))
     const { total, refused, problems } = reviewed
     if (total > 0 && flags.from === undefined)
-      print(await undoneMessageLines(client, range, past.revision))
+      print(await undoneMessageLines(client, range, past.revision, flags))
     warnOfRoom(reviewed)
     for (const problem of problems.slice(0, SHOWN)) warn(visible(problem))
     if (flags.dryRun) return refused.skipped > 0 ? EXIT_KEYS_LEFT : 0
@@ -106,7 +107,7 @@ function commandLine(
     ...(from && flags.clusterId ? ['--cluster-id', flags.clusterId] : []),
     ...(from && flags.s3Endpoint ? ['--s3-endpoint', flags.s3Endpoint] : []),
     ...(from && flags.backupKeyFile ? ['--backup-key-file', flags.backupKeyFile] : []),
-    ...(message ? ['--message', message] : []),
+    ...(message ? ['--message', shownMessage(message, flags)] : []),
   ])
 }
 

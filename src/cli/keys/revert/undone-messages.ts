@@ -5,6 +5,8 @@ import type { WireRange } from '../../../client/reads/key-pages.ts'
 import { localTime } from '../../../client/time/local-time.ts'
 import { HistoryService } from '../../../codec/generated/historypb.ts'
 import { nameLine } from '../../formats/go-text.ts'
+import type { DiffFlags } from '../../formats/value-diff.ts'
+import { shownMessage } from '../history/change-text.ts'
 
 const READ_CHANGES = 500
 const SHOWN_MESSAGES = 5
@@ -14,6 +16,7 @@ export async function undoneMessageLines(
   client: EtcdClient,
   range: WireRange,
   afterRevision: number,
+  flags: DiffFlags,
 ): Promise<string[]> {
   const request = { ...range, afterRevision, limit: READ_CHANGES, maxValueBytes: 1 }
   const page = await client
@@ -25,7 +28,7 @@ export async function undoneMessageLines(
     .slice(0, SHOWN_MESSAGES)
     .map(
       ({ timeMs, user, message }) =>
-        `  ${localTime(timeMs)}  ${nameLine(user || '-')}  ${nameLine(message)}`,
+        `  ${localTime(timeMs)}  ${nameLine(user || '-')}  ${nameLine(shownMessage(message, flags))}`,
     )
   return lines.length === 0 ? [] : ['The latest messages since then:', ...lines]
 }

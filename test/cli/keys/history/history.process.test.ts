@@ -133,7 +133,9 @@ test.for([false, true])(
     const url = (word: string): string => `db://ann:${word}${'x'.repeat(2000)}@host`
     for (const word of ['hunter1', 'hunter2']) {
       expect(await run(`put db/password ${word}`, '', own)).not.toMatch(FAILED)
-      expect(await run(`put db/url ${url(word)}`, '', own)).not.toMatch(FAILED)
+      expect(await run(`put db/url ${url(word)} -m db://ann:${word}@host`, '', own)).not.toMatch(
+        FAILED,
+      )
     }
     const { isTTY } = process.stdout
     onTestFinished(() => void (process.stdout.isTTY = isTTY))
@@ -141,6 +143,8 @@ test.for([false, true])(
     for (const line of ['history db/ --prefix', 'revert db/ --prefix --rev 3 --dry-run']) {
       const masked = await run(line, '', own)
       expect(masked).not.toContain('hunter')
+      expect(masked).toContain(' db://ann:••••••@host\n')
+      expect(await run(`${line} --show-secrets`, '', own)).toContain(' db://ann:hunter2@host\n')
       expect(masked).toMatch(/db\/password .*••••••/)
       expect(masked).toMatch(/db\/url .*\(a secret changed\)/)
       expect(await run(`${line} --show-secrets`, '', own)).toMatch(/hunter\d"? → "?hunter\d/)
