@@ -103,6 +103,7 @@ test.for([
   ['{"type": "integer", "max": 9}', '"max" is unknown'],
   [`{${DRAFT}, "type": "integer", "maximun": 9}`, 'did you mean "maximum"?'],
   ['{"type": "string", "format": "emial"}', 'did you mean "email"?'],
+  [`{${DRAFT}, "type": "string", "format": "cidr"}`, 'the format "cidr" is unknown'],
   ['{"minimum": 1}', 'has no "type"'],
 ] as const)('schema set refuses %s, unless it is forced', async ([schema, reason]) => {
   const { code, err } = await quorate('schema set /typo/* -', schema)
@@ -113,8 +114,8 @@ test.for([
 })
 
 test.for([
-  ['/published/*', `{${DRAFT}, "type": "integer", "format": "uint32", "example": 1}`],
-  ['/published/*', '{"type": "string", "x-order": 1}'],
+  ['/published/*', `{${DRAFT}, "type": "integer", "format": "int32", "example": 1}`],
+  ['/published/*', '{"type": "string", "x-order": 1, "format": "x-cidr"}'],
   ['/published/*/', '{"required": ["a"]}'],
 ] as const)('schema set accepts what published schemas have: %s %s', async ([pattern, schema]) => {
   await mustSucceed(quorate(`schema set ${pattern} -`, schema))

@@ -74,13 +74,15 @@ export function compileSchema(text: string, allErrors = false): CompiledSchema {
   return { validate, warnings: [...warnings], mistakes: [...typos, ...misreadParts(text, draft)] }
 }
 
-/** A published schema names its draft, and may have many keywords and formats of its own. */
+/** A published schema names its draft, and may have many keywords of its own. A format is a rule. */
 function typoIn(warning: string, ajv: Ajv, isPublished: boolean): string | undefined {
   const [, kind, name] = /^unknown (keyword|format): "(?!x-)(.*)"$/.exec(warning) ?? []
   if (name === undefined) return undefined
   const meant = misspelledWord(name, Object.keys(kind === 'format' ? ajv.formats : ajv.RULES.all))
   if (meant !== undefined) return `the ${kind} "${name}" checks nothing; did you mean "${meant}"?`
-  return isPublished ? undefined : `the ${kind} "${name}" is unknown, and checks nothing.`
+  return isPublished && kind === 'keyword'
+    ? undefined
+    : `the ${kind} "${name}" is unknown, and checks nothing.`
 }
 
 /** Describes the parts in which Ajv departs from the draft, so that it would pass bad values. */
