@@ -84,11 +84,11 @@ export class WriteMarkers {
     }
   }
 
-  /** Tells the followers that the write is complete. If that fails, they await a repeat. */
+  /** Tells the followers that the write is complete. Rejects if they must await a repeat. */
   async finish(): Promise<void> {
     const { lease } = this
     if (lease === undefined) return
-    await this.#put([...this.#markers.values()], MARKER_DONE, lease).catch(() => undefined)
+    await this.#put([...this.#markers.values()], MARKER_DONE, lease)
     await this.#port.revoke(lease).catch(() => undefined)
   }
 

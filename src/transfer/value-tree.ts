@@ -92,7 +92,7 @@ export class TreeWalk {
       }
       for (const [name, [value, line]] of fields) {
         const key = (folder + name) as Bytes
-        if (isSplit(name, key, fields)) throw slashError(name, line)
+        if (folder !== '' && isSplit(name, key, fields)) throw slashError(name, line)
         if (value.type === 'list') keys.isVerbatim = false
         if (value.type === 'map') visit(value, `${key}/`, depth + 1)
         else keys.add(key, value.type === 'scalar' ? textOf(value) : this.#json(value, depth), line)

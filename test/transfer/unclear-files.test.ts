@@ -51,12 +51,13 @@ test('keeps every key of a list that says that it has no leases', () => {
   expect(json(file).entries.map(({ key }) => key)).toEqual(keys)
 })
 
-test('refuses a slash in a name, except where an export writes one', () => {
+test('refuses a slash in a nested name, except where an export writes one', () => {
   expect(() => yaml('notes:\n  prometheus.io/scrape: "true"')).toThrow(
     'line 2: the slash in "prometheus.io/scrape" would make a subfolder',
   )
-  expect(() => json('{"a/b": 1}')).toThrow('the slash in "a/b"')
-  const file = `notes: '{"a/b": 1}'\ndb: on\ndb/host: a\n/c: 1\n"cors[/api/**].age": 1`
+  expect(() => json('{"in": {"a/b": 1}}')).toThrow('the slash in "a/b"')
+  expect(json('{"a/b": 1}').entries).toMatchObject([{ key: 'a/b' }])
+  const file = `in: {notes: '{"a/b": 1}', db: on, db/host: a, /c: 1, "cors[/api/**].age": 1}`
   expect(yaml(file).entries).toHaveLength(5)
 })
 

@@ -197,9 +197,12 @@ async function chooseRestorePoint(
     )
   }
   if (move === undefined) return { point, evidence }
+  const cause =
+    move.location === ''
+      ? 'has accepted later writes without --backup-to'
+      : `has moved its backup to ${move.location}, which has the later writes`
   throw new Error(
-    `the cluster has moved its backup to ${move.location}, which has the later writes; to ` +
-      `restore this older state anyway, add --history ${point.timeline.number}`,
+    `the cluster ${cause}; to restore this older state anyway, add --history ${point.timeline.number}`,
   )
 }
 

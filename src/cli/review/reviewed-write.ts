@@ -194,6 +194,7 @@ export async function writeReviewed(
     warn(`${UNMARKED_WARNING}: ${visible(reasonOf(error))}`)
   })
   const undo = `To undo this: ${wording.undo(start)}`
+  let revision: number
   try {
     await withInterruption((interrupted) => {
       void interrupted.then(() => stop.abort(new Error('interrupted')))
@@ -209,17 +210,17 @@ export async function writeReviewed(
         })
       })
     })
+    revision = Math.max(start, keys.lastRevision)
+    await markers.finish()
   } catch (error) {
     const isInDoubt = isTemporary(error) || stop.signal.aborted
     print(tally.leftLines())
     if (isInDoubt || tally.written > 0) print([undo])
-    if (isInDoubt || lacksRoom(error)) print([`To finish: ${wording.finish}`])
+    if (isInDoubt || lacksRoom(error) || tally.written === total) print([`To finish: ${wording.finish}`])
     const done = `${isInDoubt ? 'at least ' : ''}${grouped(tally.written)} of ${keysText(total)}`
     const reason = reasonOf(withRoomAdvice(wording.explain(error), goal))
     throw new Error(`stopped after ${wording.doing} ${done}: ${reason}`)
   }
-  const revision = Math.max(start, keys.lastRevision)
-  await markers.finish()
   const left = tally.leftLines()
   const undoLines = tally.written > 0 ? [undo] : []
   print([`${wording.done} ${keysText(tally.written)}.`, ...left, ...undoLines])
