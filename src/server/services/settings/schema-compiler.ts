@@ -74,7 +74,7 @@ export function compileSchema(text: string, allErrors = false): CompiledSchema {
   return { validate, warnings: [...warnings], mistakes: [...typos, ...misreadParts(text, draft)] }
 }
 
-/** A published schema names its draft, and may have many keywords of its own. A format is a rule. */
+/** A published schema names its draft, and may have its own keywords. A format is always a rule. */
 function typoIn(warning: string, ajv: Ajv, isPublished: boolean): string | undefined {
   const [, kind, name] = /^unknown (keyword|format): "(?!x-)(.*)"$/.exec(warning) ?? []
   if (name === undefined) return undefined
