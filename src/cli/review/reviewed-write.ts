@@ -216,7 +216,8 @@ export async function writeReviewed(
     const isInDoubt = isTemporary(error) || stop.signal.aborted
     print(tally.leftLines())
     if (isInDoubt || tally.written > 0) print([undo])
-    if (isInDoubt || lacksRoom(error) || tally.written === total) print([`To finish: ${wording.finish}`])
+    if (isInDoubt || lacksRoom(error) || tally.written === total)
+      print([`To finish: ${wording.finish}`])
     const done = `${isInDoubt ? 'at least ' : ''}${grouped(tally.written)} of ${keysText(total)}`
     const reason = reasonOf(withRoomAdvice(wording.explain(error), goal))
     throw new Error(`stopped after ${wording.doing} ${done}: ${reason}`)
