@@ -227,6 +227,18 @@ describe('one member', () => {
     await expect.poll(() => states).toEqual(['old', 'new'])
   })
 
+  test('a write fails if its markers expire before it can tell the followers', async () => {
+    midway(async () => {
+      const [, lease] = /quorate-writing-(\w+)/.exec(await ok('get /late/ --prefix --keys-only'))!
+      await ok(`lease revoke ${lease}`)
+    })
+    const flat = Object.fromEntries(Array.from({ length: 300 }, (_, i) => [`k${i}`, 'new']))
+    expect(await quorate(apply('/late/'), JSON.stringify(flat))).toEqual({
+      code: 1,
+      text: expect.stringMatching(/after writing 300 of 300 keys.*To finish: /s),
+    })
+  })
+
   test('a refused marker stops an apply unless it is forced, but never a revert', async () => {
     await ok(apply('/full/'), '{"n": 1}')
     const { header } = await operator({ endpoints }).maintenance.status({})
