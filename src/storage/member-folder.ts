@@ -25,6 +25,8 @@ export const FORMAT_FILE = 'format'
 export const FORMAT = 'quorate data 3\n'
 /** Marks a member that was created from etcd's files. */
 export const TAKEN_OVER_FILE = 'taken-over'
+/** The name of etcd's database in `snap`, after a takeover. */
+export const RETIRED_DATABASE = 'db.etcd'
 /** The name of a member that a first start is building. */
 export const UNFINISHED = 'member.tmp'
 /** A restore uses its own name, so that a start does not replace it with an empty member. */
@@ -56,6 +58,7 @@ export function isVacant(contents: MemberContents): boolean {
 async function hasEtcdFiles(member: string): Promise<boolean> {
   const snap = (await namesIn(join(member, 'snap'))) ?? []
   const database = await statOf(join(member, 'snap', 'db'))
+  if (snap.includes(RETIRED_DATABASE)) return true
   if (snap.length > 0 && database?.isDirectory() !== true) return true
   return ((await namesIn(join(member, 'wal'))) ?? []).some((name) => ETCD_LOG_FILE.test(name))
 }

@@ -2,7 +2,7 @@
  * Locates the server's data: in --data-dir itself, or next to the files of an etcd that the server
  * has taken over.
  *
- *   <data-dir>/member/{wal,snap}   etcd's, untouched
+ *   <data-dir>/member/{wal,snap}   etcd's, with a retired database
  *   <data-dir>/quorate/            a data directory like any other
  *
  * `quorate` stands in for the `member` that it was made from. If another `member` has replaced that
@@ -11,9 +11,11 @@
 
 import { join, resolve } from 'node:path'
 import type { Logger } from '../../base/ports.ts'
+import { reasonOf } from '../../base/reason.ts'
 import { foreign, type StorageFailure, unwritable } from '../../storage/failure.ts'
 import { contentsOf, isVacant, MEMBER, TAKEN_OVER_FILE } from '../../storage/member-folder.ts'
 import { statOf } from '../../storage/paths.ts'
+import { retireDatabase } from './retired-database.ts'
 
 const BESIDE_ETCD = 'quorate'
 
@@ -47,12 +49,18 @@ export async function findDataPlace(
   const root = resolve(dataDirectory)
   const member = join(root, MEMBER)
   const beside = join(root, BESIDE_ETCD)
+  const takenOver = async (): Promise<DataPlace> => {
+    await retireDatabase(member).catch((error: unknown) => {
+      logger.warn("cannot retire etcd's outdated database", { reason: reasonOf(error) })
+    })
+    return { ok: true, path: beside }
+  }
   try {
     const contents = await contentsOf(member)
     if (!(await isTakenOver(root))) {
       if (contents !== 'etcd') return { ok: true, path: dataDirectory }
       const { takeOverEtcd } = await import('./etcd-takeover.ts')
-      return (await takeOverEtcd(root, beside, logger, walDirectory)) ?? { ok: true, path: beside }
+      return (await takeOverEtcd(root, beside, logger, walDirectory)) ?? (await takenOver())
     }
     if (contents === 'absent') {
       logger.warn("etcd's member folder is gone; using the data that was taken over from it", {
@@ -62,7 +70,7 @@ export async function findDataPlace(
     }
     if (contents === 'etcd') {
       const { isSourceOf } = await import('./takeover-mark.ts')
-      if (await isSourceOf(join(beside, MEMBER), member)) return { ok: true, path: beside }
+      if (await isSourceOf(join(beside, MEMBER), member)) return await takenOver()
     }
     const change = REPLACEMENTS[contents === 'etcd' || contents === 'empty' ? contents : 'other']
     return foreign(

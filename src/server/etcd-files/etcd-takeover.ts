@@ -38,7 +38,8 @@ import { newCheckpoint } from './etcd-restore.ts'
 import { consistentIndexOf, EtcdStateError, readEtcdState, type EtcdState } from './etcd-state.ts'
 import { HistoryCheck } from './history-check.ts'
 import { SnapshotFile } from './snapshot-file.ts'
-import { databaseIn, markTakeover } from './takeover-mark.ts'
+import { databaseIn, reviveDatabase } from './retired-database.ts'
+import { markTakeover } from './takeover-mark.ts'
 
 /** The number of entries per append. */
 const BLOCK_ENTRIES = 1000
@@ -66,6 +67,7 @@ export async function takeOverEtcd(
   const path = databaseIn(source)
   let file: SnapshotFile | undefined
   try {
+    await reviveDatabase(source)
     const lock = lockOf(path)
     if (lock !== 'free') throw new EtcdStateError(LOCK_REFUSALS[lock])
     file = new SnapshotFile(path)

@@ -13,13 +13,10 @@ import { TAKEN_OVER_FILE } from '../../storage/member-folder.ts'
 import { statOf, readIfPresent } from '../../storage/paths.ts'
 import { writeDurably } from '../../durable/durable-file.ts'
 import { readPieces } from '../../storage/whole-file.ts'
+import { databaseIn } from './retired-database.ts'
 import { SnapshotFile } from './snapshot-file.ts'
 
 const CHECKSUM_FILE = 'taken-over-checksum'
-
-export function databaseIn(etcdMember: string): string {
-  return join(etcdMember, 'snap', 'db')
-}
 
 export async function markTakeover(member: string, etcdMember: string): Promise<void> {
   const path = databaseIn(etcdMember)
@@ -30,8 +27,8 @@ export async function markTakeover(member: string, etcdMember: string): Promise<
 /** Whether `member` was made from `etcdMember` as it is now. */
 export async function isSourceOf(member: string, etcdMember: string): Promise<boolean> {
   const path = databaseIn(etcdMember)
-  const transaction = (await statOf(path)) && transactionOf(path)
-  // A missing or damaged database cannot be meant to replace the member.
+  const transaction = (await statOf(path))?.isFile() ? transactionOf(path) : undefined
+  // A retired, missing or damaged database cannot be meant to replace the member.
   if (transaction === undefined) return true
   if (transaction !== (await readIfPresent(join(member, TAKEN_OVER_FILE)))) return false
   const [checksum, time] = (await readIfPresent(join(member, CHECKSUM_FILE)))?.split(' ') ?? []

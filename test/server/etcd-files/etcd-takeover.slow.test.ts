@@ -9,6 +9,7 @@ import {
   readdirSync,
   renameSync,
   readFileSync,
+  rmdirSync,
   rmSync,
   writeFileSync,
 } from 'node:fs'
@@ -31,11 +32,12 @@ beforeEach(() => void (cluster = new DiskCluster()))
 afterEach(() => cluster.stop())
 
 describe.each(VERSIONS)('a takeover of etcd %s', (version) => {
-  it("keeps the history, keys and leases, and leaves etcd's files unchanged", async () => {
+  it("keeps the history, keys and leases, and only renames etcd's database", async () => {
     const directory = unpack('killed', cluster.folder, join(ETCD, version))
     const before = filesOf(directory)
     await cluster.start([directory])
     expect(await cluster.contents()).toEqual([readExpected<Contents>(join(ETCD, version))])
+    reviveIn(directory)
     expect(filesOf(directory)).toEqual(before)
   })
 })
@@ -55,10 +57,18 @@ describe('a takeover', () => {
   it('happens once, and refuses a directory that etcd has run on since', async () => {
     expect(await refusal()).toBe('taken over')
     expect(await refusal()).toBe('taken over')
+    reviveIn(directory)
     commitOnce(join(directory, 'member', 'snap', 'db'))
     expect(await refusal()).toMatch(/has run again since it was taken over: remove \S+quorate to/)
     rmSync(join(directory, 'member'), { recursive: true })
     expect(await refusal()).toBe('taken over')
+  })
+
+  it('starts over from the retired database once its own data is removed', async () => {
+    expect(await refusal()).toBe('taken over')
+    rmSync(join(directory, 'quorate'), { recursive: true })
+    await cluster.start([directory])
+    expect(await cluster.contents()).toEqual([readExpected<Contents>(NEWEST)])
   })
 
   it("reads etcd's log from another disk and puts the new log there too", async () => {
@@ -131,6 +141,13 @@ describe('a takeover', () => {
     expect(await cluster.contents()).toEqual([readExpected<Contents>(NEWEST)])
   })
 })
+
+/** Takes the manual's step back to etcd. It fails unless `db` is an empty folder. */
+function reviveIn(directory: string): void {
+  const path = join(directory, 'member', 'snap', 'db')
+  rmdirSync(path)
+  renameSync(`${path}.etcd`, path)
+}
 
 /** Adds an empty transaction to the database, as etcd does when it starts. */
 function commitOnce(path: string): void {
