@@ -6,17 +6,18 @@ const SECRET_WORD =
 /** A setting about a secret, such as `token-ttl` or `password_file`, is not one. */
 const ABOUT_SECRET = /(?<![a-z])(?:ttl|timeout|expiry|lifetime|length|file|path|enabled)$/
 
-/** A name such as `APP_KEY` or `stripe-key`. */
-const QUALIFIED_KEY = /[a-z\d][ _.-]key$/
+/** A name such as `APP_KEY`, `stripe-key-live`, `REDIS_AUTH` or `salt`. */
+const LAST_WORD =
+  /[a-z\d][ _.-](?:key(?:[ _.-](?:live|prod|production|test))?|auth)$|(?<![a-z])(?:authorization|salt|pepper)$/
 /** These keys identify data, or are meant to be published. */
 const HARMLESS_KEY =
-  /(?<![a-z])(?:cache|foreign|group|idempotency|label|lock|my|partition|primary|public|publishable|range|routing|row|shard|sort|topology|unique)[ _.-]key$/
+  /(?<![a-z])(?:cache|foreign|group|idempotency|label|lock|my|partition|primary|public|publishable|range|routing|row|shard|sort|topology|unique)[ _.-]key(?![a-z])/
 
 export const MASK = '••••••'
 
 /** Goes by the words of the whole name, so every key in a folder `secrets/` counts. */
 export function looksSecret(key: string): boolean {
   const words = key.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase()
-  if (QUALIFIED_KEY.test(words) && !HARMLESS_KEY.test(words)) return true
+  if (LAST_WORD.test(words) && !HARMLESS_KEY.test(words)) return true
   return SECRET_WORD.test(words) && !ABOUT_SECRET.test(words)
 }

@@ -15,6 +15,8 @@ const SHAPES = [
   /:\/\/([\w-]{24,256})@/dg,
   // The password in a data source name of Go's MySQL driver.
   /:([^\0- :"]{1,256})@(?:tcp|unix)\(/dg,
+  // The password in a URL of Oracle's JDBC driver.
+  /jdbc:oracle:\w{1,8}:[^\0- /@]{1,256}\/([^\0- @]{1,256})@/dg,
   /-----BEGIN [A-Z ]{0,20}PRIVATE KEY[A-Z ]{0,10}-----([^]*?)(?:-----END|$)/dg,
   /\bBearer ([\w.~+/=-]{16,})/dg,
   /\bauthorization["':= ]{1,6}(?:basic|bearer|token) ([\w.~+/=-]+)/dgi,

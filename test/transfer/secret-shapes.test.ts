@@ -10,6 +10,7 @@ const SAMPLES = [
   'postgres://app:«p@ss/voilà»@db/shop',
   'redis://:«pw»@a:6379,redis://:«pw»@b:6379',
   `https://«${'0a'.repeat(16)}»@errors.example/1`,
+  'jdbc:oracle:thin:app/«pw»@db:1521/shop',
   'app:«pw»@tcp(db:3306)/shop',
   'host=db password=«two words» sslmode=require',
   'db: {password: «a,b», host: db, token: «c}d»}\nlog: info',
@@ -28,7 +29,7 @@ const SAMPLES = [
   '<db><password>«pw»</password></db>',
   '{"password": "«cut off»',
   '-----BEGIN EC PRIVATE KEY-----\n«AAAA»\n«BBBB»\n-----END EC PRIVATE KEY-----',
-  'Authorization: Basic «YTpi»',
+  'Authorization: «Basic YTpi»',
   'port 6379\nrequirepass «pw»',
   'id «eyJhbGc.eyJzdWI.c2ln»',
   `«ghp_${'a'.repeat(20)}»`,
@@ -67,4 +68,10 @@ test('an excerpt is marked if it reaches into a secret whose name is cut off', (
   const value = Buffer.from(`password: ${'x'.repeat(50)}\nlog: info`)
   expect(secretMark(value, 40, 10)).toEqual({ hasSecret: true })
   expect(secretMark(value, 60, 10)).toEqual({})
+})
+
+test('a last word such as "auth" or "salt" marks a secret, but a first one does not', () => {
+  const secrets = ['/a/REDIS_AUTH', '/a/AUTHORIZATION', '/a/SALT', '/a/STRIPE_KEY_LIVE']
+  const others = ['/a/auth', '/a/auth-url', '/a/oauth', '/a/basalt', '/a/public-key-live']
+  expect([...secrets, ...others].filter(looksSecret)).toEqual(secrets)
 })
