@@ -188,7 +188,9 @@ function flagInSection(section: string, key: string): string {
 function meantKey(section: string | undefined, key: string): string | undefined {
   const { prefix = '', flags = {} } = SECTIONS[section ?? ''] ?? {}
   const keys = allFlagNames().map((flag) => flag.slice(flag.startsWith(prefix) ? prefix.length : 0))
-  return nearestWord(asFlagName(key), [...keys, ...Object.keys(flags), ...Object.keys(SECTIONS)])
+  const known = [...keys, ...Object.keys(flags), ...Object.keys(SECTIONS)]
+  const name = asFlagName(key)
+  return known.find((one) => one === `${name}-file`) ?? nearestWord(name, known)
 }
 
 /** Returns the settings that an unknown key was probably meant to make. */

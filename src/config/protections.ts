@@ -53,11 +53,11 @@ export function asFlagName(name: string): string {
 }
 
 /**
- * Returns the flag that an unknown variable misspells. Only one edit counts, because scripts and
- * Kubernetes set variables of their own, such as ETCD_BACKUP_DIR and ETCD_BACKUP_PORT.
+ * Returns the flag that an unknown variable misspells. Only one edit or a missing `_FILE` counts,
+ * because scripts and Kubernetes set their own, such as ETCD_BACKUP_DIR and ETCD_BACKUP_PORT.
  */
 export function misspelledFlag(variable: string): string | undefined {
   const name = asFlagName(variable.slice('ETCD_'.length))
   const names = allFlagNames()
-  return names.includes(name) ? name : misspelledWord(name, names)
+  return [name, `${name}-file`].find((one) => names.includes(one)) ?? misspelledWord(name, names)
 }

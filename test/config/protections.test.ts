@@ -28,6 +28,8 @@ test.for<readonly [RegExp, string, string?]>([
   [/client-cert-auth/, '', 'client-transport-securty: {client-cert-auth: yes}'],
   [/backup-to/, '', 'peer-transport-security: {backup-to: b}'],
   [/^ETCD_STANDBY_OFF is unknown.* ETCD_STANDBY_OF$/, 'ETCD_STANDBY_OFF=a:1'],
+  [/ETCD_TRUSTED_CA_FILE$/, 'ETCD_TRUSTED_CA=ca'],
+  [/trusted-ca-file/, '', 'client-transport-security: {trusted-ca: ca}'],
   [/ETCD_AUDIT_LOG$/, 'ETCD_audit_log=a', ''],
   [/^--client-cert-auth would be ignored.* f.yml/, '--client-cert-auth', 'client-cert-auth: no'],
   [/^ETCD_BACKUP_TO would be ignored/, 'ETCD_BACKUP_TO=b', 'name: a'],
@@ -46,6 +48,7 @@ test.for<readonly [string, string?]>([
   ['', 'client-transport-security: {cert-fle: a, allowed-cn: [a]}'],
   ['ETCD_PORT=tcp://a:1 ETCD_SERVICE_HOST=a ETCD_BACKUP_PORT=tcp://a:1 ETCD_STANDBY_PORT=a'],
   ['ETCD_BACKUP_DIR=b ETCD_CLIENT_CRT_FILE=a ETCD_CLIENT_CA_FILE=a ETCD_PEER_CRT_FILE=a'],
+  ['ETCD_TRUSTED_CA=ca ETCD_TRUSTED_CA_FILE=ca ETCD_CERT=a'],
   ['--client-cert-auth --peer-client-cert-auth'],
   [`${clients('http://0.0.0.0:1,https://0.0.0.0:3')} --trusted-ca-file=ca --client-crl-file=crl`],
 ])('starts with %j', ([words, yaml]) => {
