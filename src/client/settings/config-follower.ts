@@ -12,9 +12,10 @@ import { ONE_SERVER, RetryPauses } from '../retries/retry-pauses.ts'
 import { isTemporary } from '../retries/retry-policy.ts'
 import { sleep } from '../time/signals.ts'
 import { cancelReasonOf, watchOnce } from '../watches/watch.ts'
-import { FolderCache, hasSameLayers, kindOf, type FolderState } from './config-layers.ts'
+import { FolderCache, kindOf, type FolderState } from './config-layers.ts'
 import type { FollowerOptions, SettingsConsumer } from './follower-types.ts'
 import { Reporter } from './reporter.ts'
+import { settingsPrintOf } from './setback-guard.ts'
 import { StateKeeper, type StateVerdict } from './state-keeper.ts'
 
 /** Without a cache file, the start keeps trying for this long, which outlasts an election. */
@@ -34,8 +35,8 @@ export class ConfigFollower {
   #hasRead = false
   /** A write has finished since the last change. Old markers may outlast a repeat. */
   #isFinished = false
-  /** The state that a dead writer has left. */
-  #unfinished: FolderState | undefined
+  /** The fingerprint of the settings that a dead writer has left. */
+  #unfinished: string | undefined
   /** The revision of the rejection that has been said. */
   #rejected: number | undefined
   /** Both count since a watch last worked. A read does not reset them: the watch may fail again. */
@@ -102,7 +103,7 @@ export class ConfigFollower {
   async #follow(): Promise<void> {
     const { signal } = this.#stop
     const deadline = AbortSignal.timeout(START_MS)
-    await this.#keeper.loadCache()
+    this.#unfinished = (await this.#keeper.loadCache())?.unfinished
     while (!signal.aborted) {
       try {
         await this.#readAndWatch().finally(() => this.#reporter.useStream())
@@ -154,14 +155,16 @@ export class ConfigFollower {
       state = cache.state(revision, ranges.length > 1 ? 0 : state?.writtenAt)
       const kind = kindOf(update)
       if (kind === 'change' || kind === 'finish') this.#isFinished = kind === 'finish'
-      if (kind) this.#unfinished = kind === 'expiry' && !this.#isFinished ? state : undefined
+      const left = kind === 'expiry' && !this.#isFinished ? state : undefined
+      if (kind) this.#unfinished = left && settingsPrintOf(left)
       this.#resetBackoff()
       await this.#offer(state)
     }
   }
 
   async #offer(state: FolderState | undefined): Promise<void> {
-    const isUnfinished = !state || (!!this.#unfinished && hasSameLayers(state, this.#unfinished))
+    const isUnfinished =
+      !state || (!!this.#unfinished && settingsPrintOf(state) === this.#unfinished)
     this.#reporter.setAwaitsWriter(isUnfinished)
     if (state === undefined) return
     this.#hasRead = true

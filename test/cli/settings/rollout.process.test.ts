@@ -1,5 +1,6 @@
 /** `apply` and `revert` with programs that follow the folder, on Quorate and on etcd. */
 
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import type { ConfigOptions } from '../../../src/client.ts'
@@ -7,6 +8,7 @@ import { EtcdClient } from '../../../src/client/etcd-client.ts'
 import { RemoteKeys } from '../../../src/revert/remote-keys.ts'
 import { SettingsService } from '../../../src/codec/generated/settingspb.ts'
 import { startCluster, watchConfig } from '../../../src/embed.ts'
+import { keyOf } from '../../../src/mvcc/kv.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { builtEmbed } from '../../console/built-embed.ts'
 import { open, operator } from '../../client/library/support.ts'
@@ -227,15 +229,31 @@ describe('one member', () => {
     await expect.poll(() => states).toEqual(['old', 'new'])
   })
 
+  test('a follower with a cache file still rejects an unfinished write after a restart', async () => {
+    await ok(apply('/again/'), many('old'))
+    const cacheFile = join(bed.temporaryDirectory(), 'cache.json')
+    const first = await follow('/again/', { cacheFile })
+    const expire = await failMidway('/again/')
+    await expire()
+    await expect.poll(() => first.problems).toEqual([expect.stringMatching(UNFINISHED)])
+    await first.config.close()
+    const { states } = await follow('/again/', { cacheFile })
+    expect(states).toEqual(['old'])
+    await ok(apply('/again/'), many('new'))
+    await expect.poll(() => states).toEqual(['old', 'new'])
+  })
+
   test('a write fails if its markers expire before it can tell the followers', async () => {
+    const client = operator({ endpoints })
     midway(async () => {
-      const [, lease] = /quorate-writing-(\w+)/.exec(await ok('get /late/ --prefix --keys-only'))!
-      await ok(`lease revoke ${lease}`)
+      const { kvs } = await client.kv.range({ key: k('/late/'), rangeEnd: k('/late0') })
+      const [, lease] = /quorate-writing-([\da-f]+)/.exec(kvs.map(keyOf).join())!
+      await client.lease.leaseRevoke({ id: BigInt(`0x${lease}`) })
     })
     const flat = Object.fromEntries(Array.from({ length: 300 }, (_, i) => [`k${i}`, 'new']))
     expect(await quorate(apply('/late/'), JSON.stringify(flat))).toEqual({
       code: 1,
-      text: expect.stringMatching(/after writing 300 of 300 keys.*To finish: /s),
+      text: expect.stringMatching(/To finish: .*after writing 300 of 300 keys/s),
     })
   })
 
