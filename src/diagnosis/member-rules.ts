@@ -113,7 +113,7 @@ function unstartedAdvice(facts: ClusterFacts, members: readonly MemberFacts[], i
   const voters = members.filter(({ isLearner }) => !isLearner)
   const [only, ...others] = voters.filter(({ clientUrls }) => clientUrls.length > 0)
   if (only === undefined || others.length > 0 || voters.length === 1) {
-    return `Start it, or run "quorate member remove ${id}".${leaderCaveat(facts)}`
+    return `Start it. If it exits, follow its log, because it may hold data that the others lack. If you do not need it, run "quorate member remove ${id}".${leaderCaveat(facts)}`
   }
   return (
     'Start it: the cluster has no majority without it, and cannot even remove it. To go on ' +
