@@ -29,8 +29,10 @@ interface Phases {
 export function goalOf(now: Rights, file: Rights, prunes: boolean): Rights {
   const roles = new Map([...now.roles].filter(([name]) => !prunes || name === ROOT_ROLE))
   for (const [name, permissions] of file.roles) {
-    const kept = byRange(prunes ? [] : (now.roles.get(name) ?? []))
-    roles.set(name, [...new Map([...kept, ...byRange(permissions)]).values()])
+    const held = now.roles.get(name) ?? []
+    const all = new Map([...byRange(prunes ? [] : held), ...byRange(permissions)])
+    // The role root may do everything, and the server reports that whatever it was granted.
+    roles.set(name, name === ROOT_ROLE ? held : [...all.values()])
   }
   const users = new Map(prunes ? [] : now.users)
   const root = now.users.get(ROOT_USER)

@@ -142,3 +142,10 @@ test.each([
 ])('the file %j is refused', (text, problem) => {
   expect(() => rightsOfFile(text)).toThrow(problem)
 })
+
+test('the permission that a server reports for the role root is no difference', () => {
+  const everything = { permType: 2, key: '' as Key, rangeEnd: '\0' as Key }
+  const now = { ...NOTHING, roles: new Map([['root', [everything]]]) }
+  const file = { ...NOTHING, roles: new Map([['root', []]]) }
+  expect(stepsOf(now, goalOf(now, file, true))).toEqual([])
+})
