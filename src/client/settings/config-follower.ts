@@ -12,10 +12,10 @@ import { ONE_SERVER, RetryPauses } from '../retries/retry-pauses.ts'
 import { isTemporary } from '../retries/retry-policy.ts'
 import { sleep } from '../time/signals.ts'
 import { cancelReasonOf, watchOnce } from '../watches/watch.ts'
-import { FolderCache, kindOf, type FolderState } from './config-layers.ts'
+import { FolderCache, hasSameLayers, kindOf, type FolderState } from './config-layers.ts'
+import { revisionBeforeDeadWrite } from './dead-write.ts'
 import type { FollowerOptions, SettingsConsumer } from './follower-types.ts'
 import { Reporter } from './reporter.ts'
-import { settingsPrintOf } from './setback-guard.ts'
 import { StateKeeper, type StateVerdict } from './state-keeper.ts'
 
 /** Without a cache file, the start keeps trying for this long, which outlasts an election. */
@@ -35,8 +35,8 @@ export class ConfigFollower {
   #hasRead = false
   /** A write has finished since the last change. Old markers may outlast a repeat. */
   #isFinished = false
-  /** The fingerprint of the settings that a dead writer has left. */
-  #unfinished: string | undefined
+  /** The state that a dead writer has left. */
+  #unfinished: FolderState | undefined
   /** The revision of the rejection that has been said. */
   #rejected: number | undefined
   /** Both count since a watch last worked. A read does not reset them: the watch may fail again. */
@@ -103,7 +103,7 @@ export class ConfigFollower {
   async #follow(): Promise<void> {
     const { signal } = this.#stop
     const deadline = AbortSignal.timeout(START_MS)
-    this.#unfinished = (await this.#keeper.loadCache())?.unfinished
+    await this.#keeper.loadCache()
     while (!signal.aborted) {
       try {
         await this.#readAndWatch().finally(() => this.#reporter.useStream())
@@ -124,9 +124,15 @@ export class ConfigFollower {
     const cache = new FolderCache(this.#client, folders)
     const ranges = folders.map(wirePrefix)
     const { header } = await this.#client.kv.range({ ...ranges[0], countOnly: true })
-    const startRevision = header?.revision ?? 0
+    let startRevision = header?.revision ?? 0
     await cache.load(startRevision)
     let state = cache.state(startRevision)
+    // From before a dead write, this follower sees what one that was running has seen.
+    const before = state && (await revisionBeforeDeadWrite(this.#client, folders, state))
+    if (before !== undefined) {
+      await cache.load((startRevision = before))
+      state = cache.state(before)
+    }
     await this.#offer(state)
     // Starting at the next revision could miss a deletion: see watch.ts.
     const watches = ranges.map((range) => ({ ...range, startRevision }))
@@ -155,16 +161,14 @@ export class ConfigFollower {
       state = cache.state(revision, ranges.length > 1 ? 0 : state?.writtenAt)
       const kind = kindOf(update)
       if (kind === 'change' || kind === 'finish') this.#isFinished = kind === 'finish'
-      const left = kind === 'expiry' && !this.#isFinished ? state : undefined
-      if (kind) this.#unfinished = left && settingsPrintOf(left)
+      if (kind) this.#unfinished = kind === 'expiry' && !this.#isFinished ? state : undefined
       this.#resetBackoff()
       await this.#offer(state)
     }
   }
 
   async #offer(state: FolderState | undefined): Promise<void> {
-    const isUnfinished =
-      !state || (!!this.#unfinished && settingsPrintOf(state) === this.#unfinished)
+    const isUnfinished = !state || (!!this.#unfinished && hasSameLayers(state, this.#unfinished))
     this.#reporter.setAwaitsWriter(isUnfinished)
     if (state === undefined) return
     this.#hasRead = true

@@ -20,8 +20,6 @@ export interface FolderState {
   readonly isUnfinished?: boolean
   /** Set on a state that outlives its cluster: the fingerprint of the state that came back. */
   readonly refused?: string | undefined
-  /** Set on the last good state: the fingerprint of a later one that was left unfinished. */
-  readonly unfinished?: string | undefined
 }
 
 interface Setting extends FileEntry {

@@ -13,11 +13,6 @@ export function fingerprintOf({ layers, writtenAt }: FolderState): string {
     .digest('hex')
 }
 
-/** Changes only with the keys and values. */
-export function settingsPrintOf({ layers }: FolderState): string {
-  return fingerprintOf({ revision: 0, layers })
-}
-
 export function hasGoneBack(state: FolderState, lastGood: FolderState): boolean {
   if (lastGood.refused !== undefined) return fingerprintOf(state) === lastGood.refused
   return state.revision < lastGood.revision && !hasSameLayers(state, lastGood)

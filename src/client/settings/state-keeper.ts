@@ -6,7 +6,7 @@ import { readCache, writeCache, type CacheOrigin } from './config-cache.ts'
 import { hasSameLayers, type FolderState } from './config-layers.ts'
 import type { FollowerOptions, SettingsConsumer } from './follower-types.ts'
 import { withoutSecrets } from './quoted-secrets.ts'
-import { fingerprintOf, hasGoneBack, settingsPrintOf } from './setback-guard.ts'
+import { fingerprintOf, hasGoneBack } from './setback-guard.ts'
 
 interface Rejection {
   /** The revision that brought the rejected settings. */
@@ -70,16 +70,14 @@ export class StateKeeper {
     this.#listener = listener
   }
 
-  /** Returns the state of the cache file, if there is one. */
-  async loadCache(): Promise<FolderState | undefined> {
+  async loadCache(): Promise<void> {
     const { cacheFile } = this.#options
-    if (cacheFile === undefined) return undefined
+    if (cacheFile === undefined) return
     try {
       this.#lastGood = await readCache(cacheFile, this.#origin)
     } catch (error) {
       this.#cacheError = error
     }
-    return this.#lastGood
   }
 
   /** Resolves once this state, or a newer one, has had its turn. */
@@ -177,9 +175,6 @@ export class StateKeeper {
       )
     }
     if (state.isUnfinished && !(lastGood && hasSameLayers(state, lastGood))) {
-      const unfinished = settingsPrintOf(state)
-      if (lastGood && lastGood.unfinished !== unfinished)
-        await this.#keep({ ...lastGood, unfinished })
       return 'an apply or a revert has stopped halfway; run it again, or undo it'
     }
     const retracted = this.#retracted
@@ -198,7 +193,7 @@ export class StateKeeper {
     const reason = await this.#try(state)
     if (reason !== undefined) return reason
     const known = this.#lastGood
-    const isKept = known && !known.refused && !known.unfinished && known.revision <= state.revision
+    const isKept = known && !known.refused && known.revision <= state.revision
     if (known && !hasSameLayers(state, known)) this.#formerGood = known
     if (!isKept || !hasSameLayers(state, known)) await this.#keep(state)
     this.#applied = state.revision

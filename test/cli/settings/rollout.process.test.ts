@@ -1,6 +1,5 @@
 /** `apply` and `revert` with programs that follow the folder, on Quorate and on etcd. */
 
-import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import type { ConfigOptions } from '../../../src/client.ts'
@@ -136,6 +135,18 @@ function writesAsOneState(): void {
     await expect.poll(() => states).toEqual(['old', 'new'])
   })
 
+  test('a follower that starts after an unfinished write takes the settings before it', async () => {
+    await ok(apply('/later/'), many('old'))
+    const expire = await failMidway('/later/')
+    await expire()
+    const all = [await follow('/later/'), await follow(['/later/z/', '/later/a/'])]
+    for (const { problems } of all)
+      await expect.poll(() => problems).toEqual([expect.stringMatching(UNFINISHED)])
+    await ok(apply('/later/'), many('new'))
+    for (const { states } of all) await expect.poll(() => states).toEqual(['old', 'new'])
+    expect((await follow('/later/')).states).toEqual(['new'])
+  })
+
   test('--if-unchanged-since refuses a put or a deletion, but not a lock or another folder', async () => {
     const compared = async () =>
       /^Compared with revision (\d+)$/m.exec(
@@ -226,20 +237,6 @@ describe('one member', () => {
     await lease.revoke()
     await expect.poll(() => ok(`watchers /${name}/`)).toContain('REJECTED')
     await ok(line, '{"a": "new"}')
-    await expect.poll(() => states).toEqual(['old', 'new'])
-  })
-
-  test('a follower with a cache file still rejects an unfinished write after a restart', async () => {
-    await ok(apply('/again/'), many('old'))
-    const cacheFile = join(bed.temporaryDirectory(), 'cache.json')
-    const first = await follow('/again/', { cacheFile })
-    const expire = await failMidway('/again/')
-    await expire()
-    await expect.poll(() => first.problems).toEqual([expect.stringMatching(UNFINISHED)])
-    await first.config.close()
-    const { states } = await follow('/again/', { cacheFile })
-    expect(states).toEqual(['old'])
-    await ok(apply('/again/'), many('new'))
     await expect.poll(() => states).toEqual(['old', 'new'])
   })
 
