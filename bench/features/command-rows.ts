@@ -166,7 +166,7 @@ export const dataCommands = (n: Sizes): Rows => [
   ],
   [prepare.remove('backup.key'), own('backup-key backup.key', 'none', 'backup.key')],
   [prepare.remove('standby'), own('standby --from $SERVER --create standby', 'store', 'standby')],
-  [emptySpare, own('import --from $SERVER --endpoints $SPARE --prefix /deep/ --cut-over', 'part', `${n.deep.toLocaleString('en-US')} keys`)],
+  [emptySpare, own('import --from $SERVER --endpoints $SPARE --prefix /deep/ --cut-over --quiet-time 0', 'part', `${n.deep.toLocaleString('en-US')} keys`)],
 ]
 
 /** This discards the history that other rows read, so it runs last. */

@@ -16,6 +16,8 @@ export interface ImportOptions {
   readonly overwrites: boolean
   /** Finishes the import as soon as both sides are equal and the source is idle. */
   readonly cutsOver: boolean
+  /** The source counts as idle once the copied keys have had no put for this long. */
+  readonly quietMs: number
 }
 
 export interface ImportPorts {

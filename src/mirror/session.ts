@@ -121,8 +121,9 @@ export class ImportSession {
 
   /** Applies incoming changes. Cuts over once both sides are equal and no change follows. */
   async #follow(backlog: Backlog): Promise<CutoverSummary> {
-    const { lag, metrics, cutsOver, report } = this.#parts
-    const renewal = new IdleRenewal(this.#writer, this.#parts.nowMs)
+    const { lag, metrics, cutsOver, quietMs, nowMs, report } = this.#parts
+    const renewal = new IdleRenewal(this.#writer, nowMs)
+    let writtenMs = nowMs()
     let equal: EqualState | undefined
     let carried: CarriedUsers | string | undefined
     let wasInSync = false
@@ -133,6 +134,8 @@ export class ImportSession {
         if (equal !== undefined)
           report('the source is still receiving writes: waiting for them to stop')
         equal = carried = undefined
+        // Leases go on expiring after the writers have stopped, so deletions do not count.
+        if (changes.some(({ value }) => value !== undefined)) writtenMs = nowMs()
         // A part of the repeated revision must not move the position back.
         const copied = this.#writer.position.revision
         const position = { revision: Math.max(changedAt, copied) }
@@ -151,6 +154,7 @@ export class ImportSession {
         continue
       }
       if (equal === undefined) equal = await this.#compare(revision)
+      else if (nowMs() - writtenMs < quietMs) continue
       else if (carried === undefined) carried = await carryUsers(this.#parts)
       else {
         const summary = await cutOver(this.#parts, this.#writer, equal, carried)

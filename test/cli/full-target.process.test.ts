@@ -247,7 +247,7 @@ describe('between two clusters', () => {
     await source.json.call('v3/lease/grant', { ID: 7, TTL: 1000 })
     await source.json.put('/f/lock', 'x', { lease: 7 })
     await source.ok('quota set /f/ --bytes 1')
-    const child = startImport('--cut-over')
+    const child = startImport('--cut-over', '--quiet-time=0')
     await child.waitForOutput(/exceed its quota.*\n/)
     expect(child.output).toMatch(/a folder of the target .* is full.*"\/f\/".* source too/)
     await source.ok('quota set /f/ --bytes 1MB')

@@ -61,9 +61,9 @@ function start(
   to: Side,
   options: Partial<ImportOptions> = {},
   user?: ClientOptions['user'],
+  nowMs = (): number => performance.now(),
 ): Started {
   const messages: string[] = []
-  const nowMs = (): number => performance.now()
   const lag = new Lag(nowMs)
   const source = new EtcdClient({ ...clientOf(from), user })
   const ports = {
@@ -75,7 +75,7 @@ function start(
   const defaults = {
     sections: [{ from: keyFromText(''), to: keyFromText('') }],
     targetEndpoints: clientOf(to).endpoints,
-    ...{ maxTxnOps: 10, overwrites: false, cutsOver: false },
+    ...{ maxTxnOps: 10, overwrites: false, cutsOver: false, quietMs: 0 },
   }
   const end = runImport({ ...defaults, ...options }, ports)
   end.catch((error: unknown) => void messages.push(String(error)))
@@ -469,6 +469,23 @@ describe('an import', () => {
     const { end, messages } = start(from, to, { cutsOver: true })
     expect(await end).toMatchObject({ keys: 1, leases: 1, roles: 1 })
     expect(messages.join()).toContain('interrupted: raft proposal dropped')
+  })
+
+  test('cuts over only when the source has had no put for the quiet time', async () => {
+    const [from, to] = [await open(startServer()), await open(startServer())]
+    const clock = { ms: 0, readings: 0 }
+    const nowMs = (): number => (clock.readings++, clock.ms)
+    const { end } = start(from, to, { cutsOver: true, quietMs: 5000 }, undefined, nowMs)
+    let isOver = false
+    void end.then(() => (isOver = true))
+    for (const ms of [0, 4000, 8000]) {
+      Object.assign(clock, { ms, readings: 0 })
+      await until('several polls', () => clock.readings > 30 || isOver)
+      await put(from, `at ${ms}`, 'x')
+      await until('its copy', async () => `at ${ms}` in (await contentsOf(to)) || isOver)
+    }
+    clock.ms = 13_000
+    expect(await end).toMatchObject({ keys: 3 })
   })
 
   test('refuses to import a cluster into itself unless the prefixes are disjoint', async () => {

@@ -1,7 +1,7 @@
 /** The commands that save, restore and copy a cluster's data. */
 
 import type { CommandTable } from '../syntax/command-spec.ts'
-import { append, parseInt64, parseWholeNumber } from '../syntax/value-parsers.ts'
+import { append, parseDelay, parseInt64, parseWholeNumber } from '../syntax/value-parsers.ts'
 import { BACKUP, BACKUP_KEY } from '../backup/backup-table.ts'
 import { RESTORE, SNAPSHOT_FILE, SNAPSHOT_RESTORE } from '../restore/restore-table.ts'
 import { ALLOW_OPEN_TARGET, BACKUP_KEY_FILE, sourceFlags, TABULAR } from '../syntax/shared-flags.ts'
@@ -49,6 +49,13 @@ export const DATA_COMMANDS: CommandTable = {
       {
         syntax: '--cut-over',
         help: 'finish the import once both sides are equal, and attach leases',
+      },
+      {
+        syntax: '--quiet-time <duration>',
+        help: 'cut over only after the source has had no put for this long',
+        parse: parseDelay,
+        default: 5000,
+        shownDefault: '5s',
       },
       {
         syntax: '--prefix <text>',

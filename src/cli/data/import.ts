@@ -23,6 +23,7 @@ interface Flags extends SourceFlags, OpenTargetFlags {
   readonly destPrefix?: readonly string[]
   readonly overwrite?: boolean
   readonly cutOver?: boolean
+  readonly quietTime: number
   readonly maxTxnOps: number
   readonly listenMetricsUrl?: string
 }
@@ -44,10 +45,15 @@ export async function importKeys({
   }
   exitOnSignal(flags.cutOver ? 'the cutover was interrupted: run this command again' : undefined)
   if (flags.allowOpenTarget !== true) await refuseOpenTarget(from, options)
-  const { maxTxnOps, overwrite: overwrites = false, cutOver: cutsOver = false } = flags
+  const {
+    maxTxnOps,
+    quietTime: quietMs,
+    overwrite: overwrites = false,
+    cutOver: cutsOver = false,
+  } = flags
   const progress = new Progress()
   const summary = await runImport(
-    { sections, targetEndpoints: options.endpoints, maxTxnOps, overwrites, cutsOver },
+    { sections, targetEndpoints: options.endpoints, maxTxnOps, overwrites, cutsOver, quietMs },
     {
       source,
       to,

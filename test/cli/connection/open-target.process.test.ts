@@ -33,7 +33,7 @@ async function run(kind: Kind, ...words: string[]) {
 function importing(from: Kind, to: Kind, folder: string, ...flags: string[]) {
   const source = ['--from', urls[from], ...credentials(from, '--from-')]
   const prefixes = ['--prefix=key', `--dest-prefix=${folder}/key`]
-  return run(to, 'import', '--cut-over', ...source, ...prefixes, ...flags)
+  return run(to, 'import', '--cut-over', '--quiet-time=0', ...source, ...prefixes, ...flags)
 }
 
 beforeAll(async () => {
