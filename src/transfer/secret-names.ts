@@ -1,14 +1,14 @@
 /** Recognizes keys whose values should not appear on a screen or in a log unasked. */
 
 const SECRET_WORD =
-  /(?:pass(?:word|wd|phrase)|secret|token|credential|(?:api|private|access|signing|encryption)[ _.-]?key)s?(?![a-z])|(?<![a-z])(?:pass|pwd|dsn)(?![a-z])/
+  /(?:pass(?:word|wd|phrase)|secret|token|credential|(?:api|private|access|signing|encryption)[ _.-]?key)s?(?![a-z])|(?<![a-z])(?:pass|pwd?|creds|dsn)(?![a-z])/
 
 /** A setting about a secret, such as `token-ttl` or `password_file`, is not one. */
 const ABOUT_SECRET = /(?<![a-z])(?:ttl|timeout|expiry|lifetime|length|file|path|enabled)$/
 
 /** A name such as `APP_KEY`, `stripe-key-live`, `REDIS_AUTH` or `salt`. */
 const LAST_WORD =
-  /[a-z\d][ _.-](?:key(?:[ _.-](?:live|prod|production|test))?|auth)$|(?<![a-z])(?:authorization|salt|pepper)$/
+  /[a-z\d][ _.-](?:key(?:[ _.-](?:live|prod|production|test))?|auth)$|(?<![a-z])(?:authorization|salt|pepper|app[ _.-]keys|(?:auth|otlp\w{0,9})[ _.-]headers?)$/
 /** These keys identify data, or are meant to be published. */
 const HARMLESS_KEY =
   /(?<![a-z])(?:cache|foreign|group|idempotency|label|lock|my|partition|primary|public|publishable|range|routing|row|shard|sort|topology|unique)[ _.-]key(?![a-z])/

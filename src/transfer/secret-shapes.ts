@@ -21,7 +21,9 @@ const SHAPES = [
   /\bBearer ([\w.~+/=-]{16,})/dg,
   /\bauthorization["':= ]{1,6}(?:basic|bearer|token) ([\w.~+/=-]+)/dgi,
   /(?:^|[ \t])(?:requirepass|masterauth|--password) ([^\0- ]+)/dgm,
-  /hooks\.slack\.com\/services\/([\w/]+)/dg,
+  /(?:hooks\.slack\.com\/services|discord(?:app)?\.com\/api\/webhooks)\/([\w/-]+)/dg,
+  // A key or a signature in a URL's query. A short value is more likely a name.
+  /[?&](?:key|sig|signature|x-amz-signature)=([\w%.~+/=-]{16,})/dgi,
   // A JSON Web Token.
   /(?<![\w-])(eyJ[\w-]+\.eyJ[\w.-]+)/dg,
   // The tokens of well-known services announce themselves with a prefix.

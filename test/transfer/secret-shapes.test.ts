@@ -11,6 +11,8 @@ const SAMPLES = [
   'redis://:«pw»@a:6379,redis://:«pw»@b:6379',
   `https://«${'0a'.repeat(16)}»@errors.example/1`,
   'jdbc:oracle:thin:app/«pw»@db:1521/shop',
+  'https://a.example/?sv=1&sig=«0123456789abcdef%3D»&key=name',
+  'https://discord.com/api/webhooks/«1/a-b»',
   'app:«pw»@tcp(db:3306)/shop',
   'host=db password=«two words» sslmode=require',
   'db: {password: «a,b», host: db, token: «c}d»}\nlog: info',
@@ -72,6 +74,7 @@ test('an excerpt is marked if it reaches into a secret whose name is cut off', (
 
 test('a last word such as "auth" or "salt" marks a secret, but a first one does not', () => {
   const secrets = ['/a/REDIS_AUTH', '/a/AUTHORIZATION', '/a/SALT', '/a/STRIPE_KEY_LIVE']
+  secrets.push('/a/DB_PW', '/a/DB_CREDS', '/a/APP_KEYS', '/a/AUTH_HEADER', '/a/OTEL_OTLP_HEADERS')
   const others = ['/a/auth', '/a/auth-url', '/a/oauth', '/a/basalt', '/a/public-key-live']
   expect([...secrets, ...others].filter(looksSecret)).toEqual(secrets)
 })
