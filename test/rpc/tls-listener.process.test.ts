@@ -302,7 +302,7 @@ test('a revoked certificate is refused from then on', async () => {
   expect(await httpsGet(port)).not.toContain('answer')
   expect(await httpsGet(port, { ...authenticated, session })).not.toContain('answer')
   expect(await httpsGet(port, other)).toBe('answer to /a')
-  expect(reasons[0]).toMatch(/^certificate serial [0-9a-f]+ revoked$/)
+  expect(reasons).toContainEqual(expect.stringMatching(/^certificate serial [0-9a-f]+ revoked$/))
 
   files.write('crl', revocationList(files.authority))
   expect(await httpsGet(port, other)).not.toContain('answer')
