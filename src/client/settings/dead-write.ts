@@ -26,9 +26,11 @@ export async function revisionBeforeDeadWrite(
   if (!writtenAt) return undefined
   try {
     const markers = await markersAt(client, folders, writtenAt)
-    if (markers.length === 0) return undefined
+    const key = markers[0]?.key
+    if (key === undefined) return undefined
     const before = Math.min(...markers.map(({ createRevision }) => createRevision)) - 1
-    await client.kv.range({ key: markers[0]!.key, revision: before, countOnly: true })
+    // This throws if that revision is compacted.
+    await client.kv.range({ key, revision: before, countOnly: true })
     return (await isAbandoned(client, folders, writtenAt, revision)) ? before : undefined
   } catch (error) {
     if (isRefusal(error, 'compacted')) return undefined
