@@ -100,7 +100,8 @@ describe.runIf(hasNamespaces).concurrent(suiteName('as process 1', ...missing), 
     await using _writer = await open(record, 'w')
     const { code } = await terminateFirst(child)
     expect(child.output).toContain('server stopped')
-    expect(code === 0).toBe(keepsCode)
+    expect(child.output).toContain('backup is incomplete')
+    expect(code === 1).toBe(keepsCode)
   })
 
   test('SIGTERM ends a command that does not listen for it', async () => {
