@@ -35,7 +35,8 @@ export function featuresTable(rows: readonly FeatureRow[], { keys, seed }: Optio
   const failed = rows.filter(({ faults }) => faults.length > 0)
   return [
     `Seed ${seed}. The usual size has ${count(keys / 10)} short keys, and the large one ${count(keys)}.`,
-    'Times are in ms, and pairs are client + server. The columns from "time" on are for the large size.',
+    'Times are in ms, and pairs are client + server. "time" is the elapsed time; from there on, columns are for the large size.',
+    'A row is ok if its CPU time grows at most 15 times with the size, and 2 times with data beyond its reach.',
     'The crowded store has the usual data among other keys. The reach is the data that a job may grow with.',
     '',
     table(head, lines, { names: 2 }),
