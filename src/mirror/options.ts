@@ -16,7 +16,7 @@ export interface ImportOptions {
   readonly overwrites: boolean
   /** Finishes the import as soon as both sides are equal and the source is idle. */
   readonly cutsOver: boolean
-  /** The source counts as idle once the copied keys have had no put for this long. */
+  /** The source counts as idle once the copied keys have had no write for this long. */
   readonly quietMs: number
 }
 

@@ -126,6 +126,7 @@ export class ImportSession {
     let writtenMs = nowMs()
     let equal: EqualState | undefined
     let carried: CarriedUsers | string | undefined
+    let leased: EqualState['leaseOfKey'] | undefined
     let wasInSync = false
     for (;;) {
       const step = await backlog.take()
@@ -134,8 +135,9 @@ export class ImportSession {
         if (equal !== undefined)
           report('the source is still receiving writes: waiting for them to stop')
         equal = carried = undefined
-        // Leases go on expiring after the writers have stopped, so deletions do not count.
-        if (changes.some(({ value }) => value !== undefined)) writtenMs = nowMs()
+        // Leases go on expiring after the writers have stopped, so those deletions do not count.
+        if (changes.some(({ key, value }) => value !== undefined || !leased?.has(key)))
+          writtenMs = nowMs()
         // A part of the repeated revision must not move the position back.
         const copied = this.#writer.position.revision
         const position = { revision: Math.max(changedAt, copied) }
@@ -153,8 +155,10 @@ export class ImportSession {
         wasInSync = true
         continue
       }
-      if (equal === undefined) equal = await this.#compare(revision)
-      else if (nowMs() - writtenMs < quietMs) continue
+      if (equal === undefined) {
+        equal = await this.#compare(revision)
+        leased = equal.leaseOfKey
+      } else if (nowMs() - writtenMs < quietMs) continue
       else if (carried === undefined) carried = await carryUsers(this.#parts)
       else {
         const summary = await cutOver(this.#parts, this.#writer, equal, carried)

@@ -471,7 +471,7 @@ describe('an import', () => {
     expect(messages.join()).toContain('interrupted: raft proposal dropped')
   })
 
-  test('cuts over only when the source has had no put for the quiet time', async () => {
+  test('cuts over only when the source has had no write for the quiet time', async () => {
     const [from, to] = [await open(startServer()), await open(startServer())]
     const clock = { ms: 0, readings: 0 }
     const nowMs = (): number => (clock.readings++, clock.ms)
@@ -484,8 +484,19 @@ describe('an import', () => {
       await put(from, `at ${ms}`, 'x')
       await until('its copy', async () => `at ${ms}` in (await contentsOf(to)) || isOver)
     }
-    clock.ms = 13_000
-    expect(await end).toMatchObject({ keys: 3 })
+    await from.client.ok('Lease.LeaseGrant', { ID: 7, TTL: 1000 })
+    await put(from, 'leased', 'x', 7)
+    const remove = async (ms: number, key: string, request: () => Promise<unknown>) => {
+      Object.assign(clock, { readings: 0 })
+      await until('several polls', () => clock.readings > 30 || isOver)
+      clock.ms = ms
+      await request()
+      await until('its removal', async () => !(key in (await contentsOf(to))) || isOver)
+    }
+    await remove(12_000, 'at 0', () => from.client.ok('KV.DeleteRange', { key: btoa('at 0') }))
+    await remove(16_000, 'leased', () => from.client.ok('Lease.LeaseRevoke', { ID: 7 }))
+    clock.ms = 17_000
+    expect(await end).toMatchObject({ keys: 2, leases: 0 })
   })
 
   test('refuses to import a cluster into itself unless the prefixes are disjoint', async () => {

@@ -52,7 +52,7 @@ export const DATA_COMMANDS: CommandTable = {
       },
       {
         syntax: '--quiet-time <duration>',
-        help: 'cut over only after the source has had no put for this long',
+        help: 'cut over only after the source has had no write for this long',
         parse: parseDelay,
         default: 5000,
         shownDefault: '5s',
