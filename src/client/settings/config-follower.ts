@@ -12,11 +12,11 @@ import { ONE_SERVER, RetryPauses } from '../retries/retry-pauses.ts'
 import { isTemporary } from '../retries/retry-policy.ts'
 import { sleep } from '../time/signals.ts'
 import { cancelReasonOf, watchOnce } from '../watches/watch.ts'
-import { FolderCache, hasSameLayers, kindOf, type FolderState } from './config-layers.ts'
-import { revisionBeforeDeadWrite } from './dead-write.ts'
+import { FolderCache, type FolderState } from './config-layers.ts'
 import type { FollowerOptions, SettingsConsumer } from './follower-types.ts'
 import { Reporter } from './reporter.ts'
 import { StateKeeper, type StateVerdict } from './state-keeper.ts'
+import { UnfinishedLayers } from './unfinished-layers.ts'
 
 /** Without a cache file, the start keeps trying for this long, which outlasts an election. */
 const START_MS = 7000
@@ -29,14 +29,11 @@ export class ConfigFollower {
   readonly #consumer: SettingsConsumer
   readonly #keeper: StateKeeper
   readonly #reporter: Reporter
+  readonly #unfinished: UnfinishedLayers
   readonly #stop = new AbortController()
   #start: { resolve(): void; reject(error: unknown): void } | undefined
   #following: Promise<void> | undefined
   #hasRead = false
-  /** A write has finished since the last change. Old markers may outlast a repeat. */
-  #isFinished = false
-  /** The state that a dead writer has left. */
-  #unfinished: FolderState | undefined
   /** The revision of the rejection that has been said. */
   #rejected: number | undefined
   /** Both count since a watch last worked. A read does not reset them: the watch may fail again. */
@@ -51,6 +48,7 @@ export class ConfigFollower {
     this.#label = folders.map(decodeKey).join(' + ')
     this.#client = new EtcdClient(connection)
     this.#reporter = new Reporter(options.name)
+    this.#unfinished = new UnfinishedLayers(this.#client)
     const origin = { folder: this.#label, endpoints: connection.endpoints }
     this.#keeper = new StateKeeper(options, origin, consumer, {
       onVerdict: (verdict) => this.#onVerdict(verdict),
@@ -103,7 +101,7 @@ export class ConfigFollower {
   async #follow(): Promise<void> {
     const { signal } = this.#stop
     const deadline = AbortSignal.timeout(START_MS)
-    await this.#keeper.loadCache()
+    this.#unfinished.prints = [...((await this.#keeper.loadCache())?.unfinished ?? [])]
     while (!signal.aborted) {
       try {
         await this.#readAndWatch().finally(() => this.#reporter.useStream())
@@ -126,13 +124,12 @@ export class ConfigFollower {
     const { header } = await this.#client.kv.range({ ...ranges[0], countOnly: true })
     let startRevision = header?.revision ?? 0
     await cache.load(startRevision)
-    let state = cache.state(startRevision)
     // From before a dead write, this follower sees what one that was running has seen.
-    const before = state && (await revisionBeforeDeadWrite(this.#client, folders, state))
-    if (before !== undefined) {
-      await cache.load((startRevision = before))
-      state = cache.state(before)
-    }
+    const before = await this.#unfinished.revisionBefore(cache, startRevision)
+    if (before !== undefined) await cache.load((startRevision = before))
+    await this.#unfinished.observe(cache, startRevision)
+    let state = cache.state(startRevision)
+    const beganInWrite = state === undefined && before === undefined
     await this.#offer(state)
     // Starting at the next revision could miss a deletion: see watch.ts.
     const watches = ranges.map((range) => ({ ...range, startRevision }))
@@ -159,20 +156,19 @@ export class ConfigFollower {
       // The folders' watches are not in step, so all are read again at this revision.
       if (ranges.length > 1) await cache.load(revision)
       state = cache.state(revision, ranges.length > 1 ? 0 : state?.writtenAt)
-      const kind = kindOf(update)
-      if (kind === 'change' || kind === 'finish') this.#isFinished = kind === 'finish'
-      if (kind) this.#unfinished = kind === 'expiry' && !this.#isFinished ? state : undefined
+      // The next attempt finds the settings before that write.
+      if ((await this.#unfinished.observe(cache, revision)) && beganInWrite) return
       this.#resetBackoff()
       await this.#offer(state)
     }
   }
 
   async #offer(state: FolderState | undefined): Promise<void> {
-    const isUnfinished = !state || (!!this.#unfinished && hasSameLayers(state, this.#unfinished))
-    this.#reporter.setAwaitsWriter(isUnfinished)
+    const unfinished = state && this.#unfinished.of(state)
+    this.#reporter.setAwaitsWriter(!state || unfinished !== undefined)
     if (state === undefined) return
     this.#hasRead = true
-    const settled = this.#keeper.offer({ ...state, isUnfinished })
+    const settled = this.#keeper.offer({ ...state, unfinished })
     if (this.#options.appliesEachRevision) await settled
   }
 

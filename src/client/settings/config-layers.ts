@@ -8,7 +8,7 @@ import type { Bytes } from '../../transfer/byte-text.ts'
 import { byKey, type FileEntry } from '../../transfer/file-keys.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { wirePrefix } from '../reads/key-pages.ts'
-import { RangeCache, type CacheUpdate } from '../watches/range-cache.ts'
+import { RangeCache } from '../watches/range-cache.ts'
 
 export interface FolderState {
   readonly revision: number
@@ -16,8 +16,8 @@ export interface FolderState {
   readonly layers: readonly (readonly FileEntry[])[]
   /** The revision of the last put of a setting. The cache file does not keep it. */
   readonly writtenAt?: number
-  /** A write of several transactions has left these settings, and has not finished. */
-  readonly isUnfinished?: boolean
+  /** Set if a dead writer has left these settings, or in the cache file, later ones. */
+  readonly unfinished?: readonly string[] | undefined
   /** Set on a state that outlives its cluster: the fingerprint of the state that came back. */
   readonly refused?: string | undefined
 }
@@ -32,7 +32,17 @@ interface Marker {
   readonly type: 'writing' | 'done'
 }
 
+export interface Layer {
+  readonly folder: Key
+  readonly settings: readonly Setting[]
+  /** Whether it has a marker of a write that is under way, and one of a write that has finished. */
+  readonly isWriting: boolean
+  readonly isDone: boolean
+}
+
 export class FolderCache extends RangeCache<Setting | Marker> {
+  readonly #folders: readonly Key[]
+
   constructor(client: EtcdClient, folders: readonly Key[]) {
     const sources = folders.map((folder) => ({
       range: wirePrefix(folder),
@@ -45,6 +55,17 @@ export class FolderCache extends RangeCache<Setting | Marker> {
       },
     }))
     super(client, sources)
+    this.#folders = folders
+  }
+
+  get layers(): Layer[] {
+    const { values } = this
+    return this.#folders.map((folder, index) => {
+      const all = values[index] ?? []
+      const has = (marker: Marker['type']): boolean => all.some(({ type }) => type === marker)
+      const settings = all.filter((one) => one.type === 'setting')
+      return { folder, settings, isWriting: has('writing'), isDone: has('done') }
+    })
   }
 
   /**
@@ -52,26 +73,17 @@ export class FolderCache extends RangeCache<Setting | Marker> {
    * since.
    */
   state(revision: number, lastPut = 0): FolderState | undefined {
-    const { values } = this
-    if (values.some((all) => all.some(({ type }) => type === 'writing'))) return undefined
-    const settings = values.map((all) => all.filter((one) => one.type === 'setting'))
-    const layers = settings.map((all) => all.map(({ key, value }) => ({ key, value })).sort(byKey))
-    const writtenAt = settings
-      .flat()
+    const { layers } = this
+    if (layers.some(({ isWriting }) => isWriting)) return undefined
+    const writtenAt = layers
+      .flatMap(({ settings }) => settings)
       .reduce((last, one) => Math.max(last, one.modRevision), lastPut)
-    return { revision, layers, writtenAt }
+    return { revision, layers: layers.map(entriesOf), writtenAt }
   }
 }
 
-/** Says whether a revision changes settings, finishes a write, or removes empty markers. */
-export function kindOf({
-  changes,
-}: CacheUpdate<Setting | Marker>): 'change' | 'finish' | 'expiry' | undefined {
-  const has = (type: string, kind: string): boolean =>
-    changes.some((one) => one.type === type && one.value.type === kind)
-  if (has('added', 'done')) return 'finish'
-  if (has('removed', 'writing')) return 'expiry'
-  return changes.some(({ value }) => value.type === 'setting') ? 'change' : undefined
+export function entriesOf({ settings }: Layer): FileEntry[] {
+  return settings.map(({ key, value }) => ({ key, value })).sort(byKey)
 }
 
 export function hasSameLayers(one: FolderState, other: FolderState): boolean {

@@ -1,9 +1,11 @@
 /** Offers the states of some folders to a consumer, one at a time, and keeps the last good one. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { reasonOf } from '../../base/reason.ts'
 import { decodeKey } from '../library/key-text.ts'
 import { readCache, writeCache, type CacheOrigin } from './config-cache.ts'
 import { hasSameLayers, type FolderState } from './config-layers.ts'
+import { UNFINISHED } from './dead-write.ts'
 import type { FollowerOptions, SettingsConsumer } from './follower-types.ts'
 import { withoutSecrets } from './quoted-secrets.ts'
 import { fingerprintOf, hasGoneBack } from './setback-guard.ts'
@@ -70,14 +72,16 @@ export class StateKeeper {
     this.#listener = listener
   }
 
-  async loadCache(): Promise<void> {
+  /** Returns the state of the cache file, if there is one. */
+  async loadCache(): Promise<FolderState | undefined> {
     const { cacheFile } = this.#options
-    if (cacheFile === undefined) return
+    if (cacheFile === undefined) return undefined
     try {
       this.#lastGood = await readCache(cacheFile, this.#origin)
     } catch (error) {
       this.#cacheError = error
     }
+    return this.#lastGood
   }
 
   /** Resolves once this state, or a newer one, has had its turn. */
@@ -174,8 +178,14 @@ export class StateKeeper {
         'those stay in use until you write the settings again'
       )
     }
-    if (state.isUnfinished && !(lastGood && hasSameLayers(state, lastGood))) {
-      return 'an apply or a revert has stopped halfway; run it again, or undo it'
+    const { unfinished } = state
+    // A writer may have died before it changed anything.
+    const hasChanged = (i: number) => !isDeepStrictEqual(state.layers[i], lastGood?.layers[i])
+    if (unfinished?.some((print, i) => print !== '' && hasChanged(i))) {
+      // A compaction may remove the evidence before the next start.
+      if (lastGood && String(lastGood.unfinished) !== String(unfinished))
+        await this.#keep({ ...lastGood, unfinished })
+      return UNFINISHED
     }
     const retracted = this.#retracted
     if (retracted && hasSameLayers(state, retracted.state)) return retracted.reason
@@ -193,7 +203,7 @@ export class StateKeeper {
     const reason = await this.#try(state)
     if (reason !== undefined) return reason
     const known = this.#lastGood
-    const isKept = known && !known.refused && known.revision <= state.revision
+    const isKept = known && !known.refused && !known.unfinished && known.revision <= state.revision
     if (known && !hasSameLayers(state, known)) this.#formerGood = known
     if (!isKept || !hasSameLayers(state, known)) await this.#keep(state)
     this.#applied = state.revision

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { z } from 'zod'
 import type { ConfigOptions } from '../../../src/client.ts'
 import { EtcdClient } from '../../../src/client/etcd-client.ts'
+import { Reporter } from '../../../src/client/settings/reporter.ts'
 import { RemoteKeys } from '../../../src/revert/remote-keys.ts'
 import { SettingsService } from '../../../src/codec/generated/settingspb.ts'
 import { startCluster, watchConfig } from '../../../src/embed.ts'
@@ -145,6 +146,57 @@ function writesAsOneState(): void {
     await ok(apply('/later/'), many('new'))
     for (const { states } of all) await expect.poll(() => states).toEqual(['old', 'new'])
     expect((await follow('/later/')).states).toEqual(['new'])
+  })
+
+  test('a change in another layer, a lock and a compaction leave a rejection in force', async () => {
+    await ok(apply('/stay/app/'), many('old'))
+    await ok('put /stay/shared/a old')
+    const [layers, cacheFile] = [['/stay/shared/', '/stay/app/'], `${bed.temporaryDirectory()}/c`]
+    const expire = await failMidway('/stay/app/')
+    const waits = vi.spyOn(Reporter.prototype, 'setAwaitsWriter')
+    onTestFinished(() => waits.mockRestore())
+    const early = follow(layers, { cacheFile })
+    await expect.poll(() => waits.mock.lastCall).toEqual([true])
+    await expire()
+    const { config, states, problems } = await early
+    await expect.poll(() => problems).toEqual([expect.stringMatching(UNFINISHED)])
+    const db = await open({ endpoints })
+    const lease = await db.lease({ ttl: 600 })
+    await db.put('/stay/app/lock', '', { lease })
+    await lease.revoke()
+    await db.put('/stay/shared/b', 'old')
+    await expect.poll(() => problems).toHaveLength(2)
+    expect(states).toEqual(['old'])
+    expect((await quorate('export /stay/app/')).text).toContain('/stay/app/ is half-written')
+    await config.close()
+    const { header } = await operator({ endpoints }).maintenance.status({})
+    await ok(`compaction ${header!.revision}`)
+    expect((await follow(layers, { cacheFile })).states).toEqual(['old'])
+  })
+
+  test('a writer that dies before its first change holds up no other layer', async () => {
+    await ok(apply('/none/'), '{"shared": {"a": "old"}, "app": {"b": "old"}}')
+    const { states } = await follow(['/none/shared/', '/none/app/'])
+    const db = await open({ endpoints })
+    const lease = await db.lease({ ttl: 600 })
+    await db.put('/none/app/b.quorate-writing-1', '', { lease })
+    await lease.revoke()
+    await db.put('/none/shared/a', 'new')
+    await expect.poll(() => states).toEqual(['old', 'new,old'])
+  })
+
+  test('export and --from-prefix wait for a write, and refuse a dead one until a repair', async () => {
+    await ok(apply('/from/'), many('old'))
+    await failMidway('/from/')
+    const range = vi.spyOn(RemoteKeys.prototype, 'range')
+    onTestFinished(() => range.mockRestore())
+    const copying = quorate('apply /into/ --from-prefix /from/ --yes')
+    await expect.poll(() => range.mock.lastCall?.[0].key).toContain('quorate-writing')
+    const lease = BigInt(`0x${range.mock.lastCall![0].key!.split('-').at(-1)}`)
+    await operator({ endpoints }).lease.leaseRevoke({ id: lease })
+    expect(await copying).toMatchObject({ code: 1, text: expect.stringContaining('half-written') })
+    await ok('del /from/z/k0')
+    expect(await ok('export /from/')).toContain('k1: old')
   })
 
   test('--if-unchanged-since refuses a put or a deletion, but not a lock or another folder', async () => {

@@ -3,10 +3,14 @@
  */
 
 import { existsSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { keysText } from '../../../base/amounts.ts'
+import type { Key } from '../../../base/key.ts'
+import { isMarkerKey } from '../../../base/marker-keys.ts'
 import { isMarkKey, liveStateText } from '../../../base/mark-keys.ts'
 import { UsageError } from '../../../base/usage-error.ts'
 import type { EtcdClient } from '../../../client/etcd-client.ts'
+import { revisionBeforeDeadWrite, UNFINISHED } from '../../../client/settings/dead-write.ts'
 import { RemoteKeys } from '../../../revert/remote-keys.ts'
 import type { Bytes } from '../../../transfer/byte-text.ts'
 import { FileError, FileKeys, type FileReadOptions } from '../../../transfer/file-keys.ts'
@@ -30,12 +34,17 @@ export interface KeySourceFlags extends Pick<FileReadOptions, 'lockKeys'> {
   readonly profile?: readonly string[]
 }
 
+const POLL_MS = 200
+
 /** Adds the final slash, so that `/config/shop` never reaches `/config/shop2`. */
 export function folderOf(prefix: string): string {
   return prefix === '' || prefix.endsWith('/') ? prefix : `${prefix}/`
 }
 
-/** Reads folders at one revision, by the names below them. `onEmpty` gets each one without keys. */
+/**
+ * Reads folders at one revision, by the names below them. `onEmpty` gets each one without keys. It
+ * waits for a write of several transactions, and throws if such a write has died.
+ */
 export async function readFolders(
   client: EtcdClient,
   folders: readonly string[],
@@ -50,17 +59,32 @@ export async function readFolders(
     const { header, count } = await remote.range({ ...range, revision, countOnly: true })
     revision ||= header?.revision ?? 0
     limitHeapGrowth({ keys: count })
-    const { length } = keyOfText(folder)
+    const prefix = keyOfText(folder)
     const keys = new FileKeys()
+    let writtenAt = 0
+    let marker: Key | undefined
     await new Progress().during(async (progress) => {
       for await (const page of remote.pages(range, revision)) {
         progress.add('reading', page.length, count, 'keys')
-        for (const { key, value, lease } of page) {
+        for (const { key, value, lease, modRevision } of page) {
+          if (lease !== 0n && isMarkerKey(key) && value.length === 0) marker = key
+          if (lease === 0n) writtenAt = Math.max(writtenAt, modRevision)
           if (lease !== 0n || isMarkKey(key)) leased++
-          else keys.add(key.slice(length) as Bytes, Buffer.from(value).toString('latin1') as Bytes)
+          else {
+            const text = Buffer.from(value).toString('latin1') as Bytes
+            keys.add(key.slice(prefix.length) as Bytes, text)
+          }
         }
       }
     })
+    if (marker !== undefined) {
+      warn(`waiting for a write to ${keyText(prefix)}`)
+      while ((await remote.range({ key: marker, countOnly: true })).count > 0) await sleep(POLL_MS)
+      return readFolders(client, folders, onEmpty)
+    }
+    const read = { folder: prefix, revision, count: keys.entries.length, writtenAt }
+    if ((await revisionBeforeDeadWrite(client, read)) !== undefined)
+      throw new Error(`${keyText(prefix)} is half-written: ${UNFINISHED}`)
     if (count === 0) onEmpty(folder)
     layers.push(keys)
   }
