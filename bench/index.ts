@@ -204,7 +204,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   'watch-fanout': ['--clients', '1,100,1000'],
   followers: ['--only', 'quorate', '--nodes', '3', '--clients', '1500', '--seconds', '30'],
   history: ['--only', 'quorate', '--seconds', '240'],
-  'watch-lag': ['--clients', '128', '--value-bytes', '100000', '--seconds', '20'],
+  'watch-lag': ['--clients', '128', '--value-bytes', '50000', '--seconds', '20'],
   'slow-watcher': ['--clients', '128', '--value-bytes', '50000', '--seconds', '1.5'],
 }
 
