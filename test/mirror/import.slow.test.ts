@@ -478,25 +478,22 @@ describe('an import', () => {
     const { end } = start(from, to, { cutsOver: true, quietMs: 5000 }, undefined, nowMs)
     let isOver = false
     void end.then(() => (isOver = true))
-    for (const ms of [0, 4000, 8000]) {
+    const at = async (ms: number, write: () => Promise<unknown>): Promise<void> => {
       Object.assign(clock, { ms, readings: 0 })
       await until('several polls', () => clock.readings > 30 || isOver)
-      await put(from, `at ${ms}`, 'x')
-      await until('its copy', async () => `at ${ms}` in (await contentsOf(to)) || isOver)
+      expect(isOver).toBe(false)
+      await write()
+      const wanted = await contentsOf(from)
+      await until('its copy', async () => isDeepStrictEqual(await contentsOf(to), wanted))
     }
     await from.client.ok('Lease.LeaseGrant', { ID: 7, TTL: 1000 })
-    await put(from, 'leased', 'x', 7)
-    const remove = async (ms: number, key: string, request: () => Promise<unknown>) => {
-      Object.assign(clock, { readings: 0 })
-      await until('several polls', () => clock.readings > 30 || isOver)
-      clock.ms = ms
-      await request()
-      await until('its removal', async () => !(key in (await contentsOf(to))) || isOver)
-    }
-    await remove(12_000, 'at 0', () => from.client.ok('KV.DeleteRange', { key: btoa('at 0') }))
-    await remove(16_000, 'leased', () => from.client.ok('Lease.LeaseRevoke', { ID: 7 }))
+    await at(0, () => put(from, 'leased', 'x', 7))
+    await at(4000, () => put(from, 'a', 'x'))
+    await at(8000, () => put(from, 'b', 'x'))
+    await at(12_000, () => from.client.ok('KV.DeleteRange', { key: btoa('a') }))
+    await at(16_000, () => from.client.ok('Lease.LeaseRevoke', { ID: 7 }))
     clock.ms = 17_000
-    expect(await end).toMatchObject({ keys: 2, leases: 0 })
+    expect(await end).toMatchObject({ keys: 1, leases: 0 })
   })
 
   test('refuses to import a cluster into itself unless the prefixes are disjoint', async () => {
