@@ -12,6 +12,7 @@ import { isUtf8 } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import { endOfPrefix } from '../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../base/key.ts'
+import { isMarkerKey } from '../base/marker-keys.ts'
 import type { WireRange } from '../client/reads/key-pages.ts'
 import { decodeKeyValue, type KeyValue } from '../codec/generated/mvccpb.ts'
 import type { HttpReply, HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'
@@ -117,17 +118,10 @@ export class PlainValues {
       : [name, `/${name}`].filter(Boolean)) as Key[]) {
       const range = { key, rangeEnd: key.endsWith('/') ? (endOfPrefix(key) as Key) : EMPTY_KEY }
       try {
-        const { header, kvs, more } = await this.#keys.range(
-          { ...range, limit: FOLDER_KEYS },
-          request,
-          response,
-        )
-        revision ||= header?.revision ?? 0
+        const read = await this.#records(range, request, response)
+        revision ||= read.revision
         ranges.push(range)
-        const bytes = kvs.reduce((sum, { length }) => sum + length, 0)
-        if (more || (bytes > FOLDER_BYTES && kvs.length > 1)) throw TOO_LARGE
-        if (kvs.length > 0)
-          return { reply: replyOf(key, kvs.map(decodeKeyValue)), revision, ranges }
+        if (read.records.length > 0) return { reply: replyOf(key, read.records), revision, ranges }
       } catch (error) {
         if (!(error instanceof StatusError) || error.code !== STATUS.PERMISSION_DENIED) throw error
         refusal = error
@@ -136,6 +130,30 @@ export class PlainValues {
     if (ranges.length === 0) throw refusal
     return { reply: errorReply(new StatusError(STATUS.NOT_FOUND, 'no such key')), revision, ranges }
   }
+
+  /** While a write of several transactions is under way, a folder keeps its earlier records. */
+  async #records(
+    range: WireRange,
+    request: HttpRequest,
+    response: HttpResponse,
+    revision = 0,
+  ): Promise<{ readonly records: readonly KeyValue[]; readonly revision: number }> {
+    const asked = { ...range, revision, limit: FOLDER_KEYS }
+    const { header, kvs, more } = await this.#keys.range(asked, request, response)
+    const bytes = kvs.reduce((sum, { length }) => sum + length, 0)
+    if (more || (bytes > FOLDER_BYTES && kvs.length > 1)) throw TOO_LARGE
+    const all = kvs.map(decodeKeyValue)
+    const begun = all.filter((one) => isMarker(one) && one.value.length === 0)
+    if (begun.length === 0 || revision > 0)
+      return { records: all.filter((one) => !isMarker(one)), revision: header?.revision ?? 0 }
+    const before = Math.min(...begun.map(({ createRevision }) => createRevision)) - 1
+    const { records } = await this.#records(range, request, response, before)
+    return { records, revision: header?.revision ?? 0 }
+  }
+}
+
+function isMarker({ key, lease }: KeyValue): boolean {
+  return lease !== 0n && isMarkerKey(key)
 }
 
 /** The ETag comes from the contents, so it holds on every member and after a restore. */

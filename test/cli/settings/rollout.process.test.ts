@@ -292,6 +292,16 @@ describe('one member', () => {
     await expect.poll(() => states).toEqual(['old', 'new'])
   })
 
+  test('/kv/ serves the earlier settings during a write, and no marker', async () => {
+    const read = async () => (await fetch(`${endpoints[0]}/kv/plain/`)).json()
+    await ok(apply('/plain/'), many('old'))
+    let during: unknown
+    midway(async () => (during = await read()))
+    await ok(apply('/plain/'), many('new'))
+    expect(during).toEqual(JSON.parse(many('old')))
+    expect(await read()).toEqual(JSON.parse(many('new')))
+  })
+
   test('a write fails if its markers expire before it can tell the followers', async () => {
     const client = operator({ endpoints })
     midway(async () => {
