@@ -5,6 +5,7 @@ import type { EtcdClient } from '../client/etcd-client.ts'
 import { listLeases } from '../client/leases/lease-queries.ts'
 import { isRefusal } from '../client/errors/refusals.ts'
 import { onlyAnswer } from '../client/transport/client-call.ts'
+import type { TargetChange } from './differences.ts'
 import type { TargetWriter } from './target-writer.ts'
 
 const CALLS_AT_ONCE = 32
@@ -38,6 +39,22 @@ export async function carryLeases(
   if ([...leaseOfKey.values()].some((id) => !alive.has(id))) return undefined
   await writer.attach(leaseOfKey)
   return alive.size
+}
+
+/** Whether changes only delete keys whose leases are gone, which needs no writer. */
+export async function areExpiries(
+  source: EtcdClient,
+  changes: readonly TargetChange[],
+  leaseOfKey: ReadonlyMap<Key, bigint> | undefined,
+): Promise<boolean> {
+  const ids = changes.map(({ key, value }) =>
+    value === undefined ? leaseOfKey?.get(key) : undefined,
+  )
+  for (const id of new Set(ids)) {
+    if (id === undefined) return false
+    if ((await source.lease.leaseTimeToLive({ id })).grantedTtl > 0) return false
+  }
+  return true
 }
 
 /** Returns false if the lease has expired in the meantime. */

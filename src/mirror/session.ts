@@ -8,6 +8,7 @@ import { Backlog } from './backlog.ts'
 import { copySections, type CopiedPage } from './copy.ts'
 import { carryUsers, cutOver, type EqualState } from './cut-over.ts'
 import { withDeletedRanges } from './deleted-ranges.ts'
+import { areExpiries } from './leases.ts'
 import type { CopyPosition } from './position-key.ts'
 import type { CarriedUsers, CutoverSummary, SessionParts } from './options.ts'
 import { rangeUnder, readableKey, sourceRange } from './sections.ts'
@@ -135,8 +136,7 @@ export class ImportSession {
         if (equal !== undefined)
           report('the source is still receiving writes: waiting for them to stop')
         equal = carried = undefined
-        // Leases go on expiring after the writers have stopped, so those deletions do not count.
-        if (changes.some(({ key, value }) => value !== undefined || !leased?.has(key)))
+        if (cutsOver && !(await areExpiries(this.#parts.source, changes, leased)))
           writtenMs = nowMs()
         // A part of the repeated revision must not move the position back.
         const copied = this.#writer.position.revision

@@ -488,12 +488,13 @@ describe('an import', () => {
     }
     await from.client.ok('Lease.LeaseGrant', { ID: 7, TTL: 1000 })
     await at(0, () => put(from, 'leased', 'x', 7))
-    await at(4000, () => put(from, 'a', 'x'))
+    await at(4000, () => put(from, 'a', 'x', 7))
     await at(8000, () => put(from, 'b', 'x'))
     await at(12_000, () => from.client.ok('KV.DeleteRange', { key: btoa('a') }))
-    await at(16_000, () => from.client.ok('Lease.LeaseRevoke', { ID: 7 }))
-    clock.ms = 17_000
-    expect(await end).toMatchObject({ keys: 1, leases: 0 })
+    await at(16_000, () => from.client.ok('KV.DeleteRange', { key: btoa('b') }))
+    await at(20_000, () => from.client.ok('Lease.LeaseRevoke', { ID: 7 }))
+    clock.ms = 21_000
+    expect(await end).toMatchObject({ keys: 0, leases: 0 })
   })
 
   test('refuses to import a cluster into itself unless the prefixes are disjoint', async () => {
