@@ -74,7 +74,14 @@ test('an excerpt is marked if it reaches into a secret whose name is cut off', (
 
 test('a last word such as "auth" or "salt" marks a secret, but a first one does not', () => {
   const secrets = ['/a/REDIS_AUTH', '/a/AUTHORIZATION', '/a/SALT', '/a/STRIPE_KEY_LIVE']
-  secrets.push('/a/DB_PW', '/a/DB_CREDS', '/a/APP_KEYS', '/a/AUTH_HEADER', '/a/OTEL_OTLP_HEADERS')
+  secrets.push(
+    '/a/APP_KEY_OLD',
+    '/a/DB_PW',
+    '/a/DB_CREDS',
+    '/a/APP_KEYS',
+    '/a/AUTH_HEADER',
+    '/a/OTEL_OTLP_HEADERS',
+  )
   const others = ['/a/auth', '/a/auth-url', '/a/oauth', '/a/basalt', '/a/public-key-live']
   expect([...secrets, ...others].filter(looksSecret)).toEqual(secrets)
 })
