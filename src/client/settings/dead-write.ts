@@ -40,7 +40,7 @@ export async function revisionBeforeDeadWrite(
   return Math.min(...markers.map(({ createRevision }) => createRevision)) - 1
 }
 
-/** Returns the markers of the writes that were under way at `writtenAt`. */
+/** Returns the markers of the writes that were under way at `writtenAt`, and are gone now. */
 async function markersOf({ kv }: EtcdClient, read: ReadFolder): Promise<KeyValue[]> {
   const { folder, count, writtenAt: revision } = read
   if (revision === 0) return []
@@ -49,8 +49,13 @@ async function markersOf({ kv }: EtcdClient, read: ReadFolder): Promise<KeyValue
   if ((await kv.range({ ...range, revision, countOnly: true })).count === count) return []
   const names: RangeReader = { range: (request) => kv.range({ ...request, keysOnly: true }) }
   const markers: KeyValue[] = []
-  for await (const page of keyPages(names, range, revision))
-    markers.push(...page.filter(({ key, version }) => isMarkerKey(key) && version === 1))
+  for await (const page of keyPages(names, range, revision)) {
+    for (const marker of page.filter(({ key, version }) => isMarkerKey(key) && version === 1)) {
+      // A mirror copies a marker without its lease, and the history would never show its end.
+      const now = await kv.range({ key: marker.key, revision: read.revision, countOnly: true })
+      if (now.count === 0) markers.push(marker)
+    }
+  }
   return markers
 }
 

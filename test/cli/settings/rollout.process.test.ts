@@ -174,6 +174,15 @@ function writesAsOneState(): void {
     expect((await follow(layers, { cacheFile })).states).toEqual(['old'])
   })
 
+  test('a copy of a marker without its lease holds up no export', async () => {
+    const db = await open({ endpoints })
+    const lease = await db.lease({ ttl: 600 })
+    await db.put('/copied/lock', '', { lease })
+    await db.put('/copied/a.quorate-writing-1', '')
+    await db.put('/copied/a', 'new')
+    expect(await ok('export /copied/')).toContain('a: new')
+  })
+
   test('a writer that dies before its first change holds up no other layer', async () => {
     await ok(apply('/none/'), '{"shared": {"a": "old"}, "app": {"b": "old"}}')
     const { states } = await follow(['/none/shared/', '/none/app/'])
