@@ -1,11 +1,12 @@
 /**
- * A marker tells the followers of a folder that a write of several transactions is under way. Its
- * key extends a written key, so every permission and watch of that key's folder covers it:
+ * Markers tell the readers of a folder that a write of several transactions has not finished. They
+ * extend a written key, so every permission and watch of that key's folder covers them:
  *
- *     /config/shop/db/host.quorate-writing-694d7c1f2a
+ *     /config/shop/db/host.quorate-writing-0            lasts until a write finishes
+ *     /config/shop/db/host.quorate-writing-694d7c1f2a   has that lease, and ends with its writer
  *
- * The suffix is the ID of its lease. Its value is empty until the write is complete. A marker is
- * not data, so schemas, quotas, reverts and the lists of changes leave it out.
+ * So a lasting marker on its own means that the folder is half-written. A marker is not data, and
+ * schemas, quotas, exports and reverts leave it out.
  */
 
 import type { Key } from './key.ts'
@@ -13,12 +14,26 @@ import type { Key } from './key.ts'
 const INFIX = '.quorate-writing-'
 const MARKER = /\.quorate-writing-[\da-f]{1,16}$/
 
-export const MARKER_DONE = 'done'
-
 export function markerKeyOf(key: Key, lease: bigint): Key {
   return `${key}${INFIX}${lease.toString(16)}` as Key
 }
 
+export function markedKeyOf(marker: Key): Key {
+  return marker.replace(MARKER, '') as Key
+}
+
 export function isMarkerKey(key: string): boolean {
   return MARKER.test(key)
+}
+
+/** Returns the revision before the first of these markers, or undefined if there are none. */
+export function revisionBefore(
+  markers: readonly { readonly createRevision: number }[],
+): number | undefined {
+  const first = markers.reduce((min, one) => Math.min(min, one.createRevision), Infinity)
+  return markers.length === 0 ? undefined : first - 1
+}
+
+export function halfWrittenText(before: number): string {
+  return `an apply or a revert has stopped halfway; run it again, or revert to revision ${before}`
 }

@@ -12,7 +12,8 @@ import { isUtf8 } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import { endOfPrefix } from '../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../base/key.ts'
-import { isMarkerKey } from '../base/marker-keys.ts'
+import { halfWrittenText, isMarkerKey, revisionBefore } from '../base/marker-keys.ts'
+import { isRefusal } from '../client/errors/refusals.ts'
 import type { WireRange } from '../client/reads/key-pages.ts'
 import { decodeKeyValue, type KeyValue } from '../codec/generated/mvccpb.ts'
 import type { HttpReply, HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'
@@ -131,7 +132,7 @@ export class PlainValues {
     return { reply: errorReply(new StatusError(STATUS.NOT_FOUND, 'no such key')), revision, ranges }
   }
 
-  /** While a write of several transactions is under way, a folder keeps its earlier records. */
+  /** Until a write of several transactions has finished, a folder keeps its earlier records. */
   async #records(
     range: WireRange,
     request: HttpRequest,
@@ -143,17 +144,19 @@ export class PlainValues {
     const bytes = kvs.reduce((sum, { length }) => sum + length, 0)
     if (more || (bytes > FOLDER_BYTES && kvs.length > 1)) throw TOO_LARGE
     const all = kvs.map(decodeKeyValue)
-    const begun = all.filter((one) => isMarker(one) && one.value.length === 0)
-    if (begun.length === 0 || revision > 0)
-      return { records: all.filter((one) => !isMarker(one)), revision: header?.revision ?? 0 }
-    const before = Math.min(...begun.map(({ createRevision }) => createRevision)) - 1
-    const { records } = await this.#records(range, request, response, before)
-    return { records, revision: header?.revision ?? 0 }
+    const markers = range.rangeEnd === '' ? [] : all.filter(({ key }) => isMarkerKey(key))
+    const before = revisionBefore(markers)
+    if (before === undefined) return { records: all, revision: header?.revision ?? 0 }
+    try {
+      const { records } = await this.#records(range, request, response, before)
+      return { records, revision: header?.revision ?? 0 }
+    } catch (error) {
+      if (!isRefusal(error, 'compacted')) throw error
+      const isLive = markers.some(({ lease }) => lease !== 0n)
+      const reason = isLive ? 'a write is under way; try again' : halfWrittenText(before)
+      throw new StatusError(STATUS.UNAVAILABLE, `the folder is half-written: ${reason}`)
+    }
   }
-}
-
-function isMarker({ key, lease }: KeyValue): boolean {
-  return lease !== 0n && isMarkerKey(key)
 }
 
 /** The ETag comes from the contents, so it holds on every member and after a restore. */

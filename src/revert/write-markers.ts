@@ -1,12 +1,12 @@
 /**
  * Keeps followers from acting on a part of a write. Before a batch is sent, each folder that it
- * writes to gets a marker, and all markers stay until the write ends. So a follower finds one in
- * any of its layers that has changed. If the writer dies, the markers expire with their lease.
+ * writes to gets its markers, and all of them stay until the write ends. So a follower finds them
+ * in any of its layers that has changed. See `marker-keys.ts`.
  */
 
 import { inBatches } from '../base/batches.ts'
 import type { Key } from '../base/key.ts'
-import { MARKER_DONE, markerKeyOf } from '../base/marker-keys.ts'
+import { markedKeyOf, markerKeyOf } from '../base/marker-keys.ts'
 import { isRefusal } from '../client/errors/refusals.ts'
 import { BATCH_KEYS, type WritePort } from './guarded-writer.ts'
 
@@ -16,10 +16,16 @@ export interface MarkerPort extends WritePort {
   revoke(lease: bigint): Promise<unknown>
 }
 
+/** Without a lease, the marker is deleted. */
+interface MarkerWrite {
+  readonly key: Key
+  readonly lease?: bigint
+}
+
 const MARKER_TTL = 10
 const RENEWAL_MS = 2000
 /**
- * Beyond this many markers, a batch marks only the folder of its last key. That still reaches each
+ * Beyond this many folders, a batch marks only the folder of its last key. That still reaches each
  * folder whose keys continue in a later batch.
  */
 const EVERY_FOLDER_MAX = 1000
@@ -29,10 +35,12 @@ const UNMARKED = /^\/registry\/|^\/skydns\/|\/\/skydns\/|^quorate\//
 export class WriteMarkers {
   /** Undefined until the first marker is needed. */
   lease: bigint | undefined
+  /** The revisions that have put a lasting marker. */
+  readonly revisions: number[] = []
   readonly #port: MarkerPort
   readonly #onFailure: (error: unknown) => void
-  /** By folder. */
-  readonly #markers = new Map<string, Key>()
+  readonly #folders = new Set<string>()
+  readonly #lasting = new Set<Key>()
   #hasFailed = false
   /** Batches in flight may split at the same time, and must share one lease. */
   #covering: Promise<void> = Promise.resolve()
@@ -46,7 +54,10 @@ export class WriteMarkers {
   /** Continues a write that an earlier step has begun. */
   resume(lease: bigint, markers: readonly Key[]): void {
     this.lease = lease
-    for (const marker of markers) this.#markers.set(folderOf(marker), marker)
+    for (const marker of markers) {
+      this.#folders.add(folderOf(marker))
+      this.#lasting.add(markerKeyOf(markedKeyOf(marker), 0n))
+    }
   }
 
   /** Renews the lease while `work` runs. */
@@ -67,48 +78,56 @@ export class WriteMarkers {
   }
 
   async #cover(batch: readonly Key[]): Promise<void> {
-    const keys = this.#markers.size < EVERY_FOLDER_MAX ? batch : batch.slice(-1)
-    const wanted = new Map(
-      keys.filter((key) => !UNMARKED.test(key)).map((key) => [folderOf(key), key]),
-    )
-    for (const folder of wanted.keys()) if (this.#markers.has(folder)) wanted.delete(folder)
-    if (wanted.size === 0 || this.#hasFailed) return
+    const keys = this.#folders.size < EVERY_FOLDER_MAX ? batch : batch.slice(-1)
+    const wanted = keys.filter((key) => !UNMARKED.test(key) && !this.#folders.has(folderOf(key)))
+    await this.mark([...new Map(wanted.map((key) => [folderOf(key), key])).values()])
+  }
+
+  /** Marks each of these keys. */
+  async mark(keys: readonly Key[]): Promise<void> {
+    if (keys.length === 0 || this.#hasFailed) return
     try {
       const lease = (this.lease ??= await this.#retrying(() => this.#port.grant(MARKER_TTL)))
-      const markers = [...wanted.values()].map((key) => markerKeyOf(key, lease))
-      await this.#put(markers, '', lease)
-      this.resume(lease, markers)
+      // A lasting marker that came first would look like that of a dead writer.
+      const writes = [lease, 0n].flatMap((one) =>
+        keys.map((key) => ({ key: markerKeyOf(key, one), lease: one })),
+      )
+      await this.#write(writes)
+      for (const key of keys) this.#folders.add(folderOf(key))
     } catch (error) {
       this.#hasFailed = true
       this.#onFailure(error)
     }
   }
 
-  /** Tells the followers that the write is complete. Rejects if they must await a repeat. */
-  async finish(): Promise<void> {
-    const { lease } = this
-    if (lease === undefined) return
-    await this.#put([...this.#markers.values()], MARKER_DONE, lease)
-    await this.#port.revoke(lease).catch(() => undefined)
+  /** Removes this write's markers, and the lasting ones of the writes that it has `completed`. */
+  async finish(completed: readonly Key[] = []): Promise<void> {
+    await this.#write([...new Set([...this.#lasting, ...completed])].map((key) => ({ key })))
+    if (this.lease !== undefined) await this.#port.revoke(this.lease).catch(() => undefined)
   }
 
   /** Halves the transactions until they fit the server's limits. */
-  async #put(
-    keys: readonly Key[],
-    text: string,
-    lease: bigint,
-    maxItems = BATCH_KEYS,
-  ): Promise<void> {
-    const value = Buffer.from(text)
-    for (const batch of inBatches(keys, { maxItems, maxBytes: Infinity }, () => 0)) {
-      const success = batch.map((key) => ({
-        request: { case: 'requestPut', value: { key, value, lease } } as const,
-      }))
-      await this.#retrying(() => this.#port.txn({ success })).catch((error: unknown) => {
+  async #write(writes: readonly MarkerWrite[], maxItems = BATCH_KEYS): Promise<void> {
+    for (const batch of inBatches(writes, { maxItems, maxBytes: Infinity }, () => 0)) {
+      const success = batch.map(
+        (value) =>
+          ({
+            request: {
+              case: value.lease === undefined ? 'requestDeleteRange' : 'requestPut',
+              value,
+            },
+          }) as const,
+      )
+      try {
+        const { header } = await this.#retrying(() => this.#port.txn({ success }))
+        const lasting = batch.filter(({ lease }) => lease === 0n)
+        for (const { key } of lasting) this.#lasting.add(key)
+        if (header && lasting.length > 0) this.revisions.push(header.revision)
+      } catch (error) {
         const isLarge = isRefusal(error, 'too-many-ops', 'request-too-large', 'message-too-large')
         if (!isLarge || batch.length === 1) throw error
-        return this.#put(batch, text, lease, batch.length >> 1)
-      })
+        await this.#write(batch, batch.length >> 1)
+      }
     }
   }
 

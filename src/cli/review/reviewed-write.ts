@@ -2,13 +2,12 @@
 
 import type { Key } from '../../base/key.ts'
 import { grouped, keysText } from '../../base/amounts.ts'
+import { halfWrittenText } from '../../base/marker-keys.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { visible } from '../../base/visible-text.ts'
-import type { EtcdClient } from '../../client/etcd-client.ts'
 import type { KeyPages, WireRange } from '../../client/reads/key-pages.ts'
 import { lacksRoom, withRoomAdvice, type BulkWriter } from '../../client/errors/no-room.ts'
 import { isTemporary } from '../../client/retries/retry-policy.ts'
-import { SettingsService } from '../../codec/generated/settingspb.ts'
 import {
   differencesOf,
   type Difference,
@@ -19,6 +18,7 @@ import { KeySelection } from '../../revert/key-selection.ts'
 import { RemoteKeys } from '../../revert/remote-keys.ts'
 import { previewOf, revert, type RevertOutcome, type Preview } from '../../revert/revert.ts'
 import { RoomForecast, type RoomNeed } from '../../revert/room-forecast.ts'
+import { UnfinishedWrites, type Marker } from '../../revert/unfinished-writes.ts'
 import { ValueScreen } from '../../revert/value-screen.ts'
 import { WriteMarkers } from '../../revert/write-markers.ts'
 import { remoteCheck } from '../../revert/schema-check.ts'
@@ -65,6 +65,8 @@ export interface Goal extends BulkWriter {
   readonly onWritten?: (key: Key) => void
   /** Stops if the server refuses a marker. A revert never does: it must work in an emergency. */
   readonly needsMarkers?: boolean
+  /** Whether this write repeats or undoes the one that has left a marker. */
+  readonly completes: (marker: Marker) => boolean
 }
 
 export interface Review extends Preview {
@@ -81,6 +83,7 @@ export interface Review extends Preview {
   readonly needs: readonly RoomNeed[]
   /** The keys that differ, if they are few. */
   readonly differing: KeySelection
+  readonly unfinished: UnfinishedWrites
 }
 
 export interface Wording {
@@ -118,6 +121,7 @@ export async function review(
   const problems: string[] = []
   const differing = new KeySelection(keyCount)
   const changed = new KeySelection(keyCount)
+  const unfinished = new UnfinishedWrites(goal.completes)
   if (typeof goal.state === 'number') await keys.selectChanged(changed, range, goal.state)
   else changed.drop()
   const read = stateReader(keys, range, changed.keys)
@@ -135,19 +139,20 @@ export async function review(
     }
   }
   const preview = await new Progress().during((progress) => {
-    async function* counted(pages: KeyPages): KeyPages {
+    async function* counted(pages: KeyPages, isBase = false): KeyPages {
       for await (const page of pages) {
+        if (isBase) unfinished.add(page)
         progress.add('comparing', page.length, goal.count + keyCount, 'keys')
         yield page
       }
     }
-    const states = { past: counted(read(goal.state)), base: counted(read(base)) }
+    const states = { past: counted(read(goal.state)), base: counted(read(base), true) }
     return previewOf(screened(compare(states)), shown)
   })
   const { restore, change, delete: deleted } = preview.counts
   const total = restore + change + deleted
   const needs = forecast.finish()
-  return { ...preview, base, keyCount, total, refused, problems, needs, differing }
+  return { ...preview, base, keyCount, total, refused, problems, needs, differing, unfinished }
 }
 
 /** Returns a function that reads a state of the range, or only of its `selected` keys. */
@@ -164,19 +169,32 @@ export function stateReader(
   }
 }
 
-export function warnOfRoom({ needs }: Review): void {
+/** Warns of a lack of room, and of a folder that would stay half-written. */
+export function warnOfReview({ needs, unfinished: { beforeLeft } }: Review): void {
+  if (beforeLeft !== undefined)
+    warn(`Warning: followers reject this folder: ${halfWrittenText(beforeLeft)}`)
   for (const warning of needs.flatMap(roomWarnings)) warn(visible(warning))
+}
+
+export function completionLines({ unfinished }: Review): string[] {
+  return unfinished.completed.length > 0 ? ['Remove the markers of an unfinished write'] : []
+}
+
+/** Whether the review shows that the write cannot reach its goal. */
+export function leavesKeys({ refused, unfinished }: Review): boolean {
+  return refused.skipped > 0 || unfinished.beforeLeft !== undefined
 }
 
 export async function writeReviewed(
   { client }: Invocation<unknown>,
   goal: Goal,
-  { base, total, refused, differing }: Review,
+  { base, total, refused, differing, unfinished }: Review,
   wording: Wording,
 ): Promise<WriteResult> {
   const { range, compare = differencesOf } = goal
-  const waiting = await waitingFolders(client, range)
-  if (total + waiting.length === 0) return { code: 0, revision: base, undo: [] }
+  const { completed, beforeLeft } = unfinished
+  const code = beforeLeft === undefined ? 0 : EXIT_KEYS_LEFT
+  if (total + completed.length === 0) return { code, revision: base, undo: [] }
   const stop = new AbortController()
   const keys = new RemoteKeys(client, stop.signal, () => warn(MEMORY_STOP_NOTE))
   const start = (await keys.range({ key: range.key, countOnly: true })).header?.revision ?? 0
@@ -194,7 +212,6 @@ export async function writeReviewed(
     warn(`${UNMARKED_WARNING}: ${visible(reasonOf(error))}`)
   })
   const undo = `To undo this: ${wording.undo(start)}`
-  let revision: number
   try {
     await withInterruption((interrupted) => {
       void interrupted.then(() => stop.abort(new Error('interrupted')))
@@ -204,18 +221,16 @@ export async function writeReviewed(
           if (outcome === 'reverted') goal.onWritten?.(key)
           if (outcome !== 'leased') progress.add(wording.doing, 1, total, 'keys')
         }
-        return markers.during(async () => {
-          await markers.cover(waiting)
-          await revert(writable, keys, { onOutcome }, { markers })
-        })
+        return markers.during(() => revert(writable, keys, { onOutcome }, { markers }))
       })
     })
-    revision = Math.max(start, keys.lastRevision)
-    await markers.finish()
+    await markers.finish(completed)
   } catch (error) {
     const isInDoubt = isTemporary(error) || stop.signal.aborted
     print(tally.leftLines())
     if (isInDoubt || tally.written > 0) print([undo])
+    // An earlier write may have left the same markers.
+    else if (unfinished.isEmpty) await markers.finish().catch(() => undefined)
     if (isInDoubt || lacksRoom(error) || tally.written === total)
       print([`To finish: ${wording.finish}`])
     const done = `${isInDoubt ? 'at least ' : ''}${grouped(tally.written)} of ${keysText(total)}`
@@ -225,20 +240,8 @@ export async function writeReviewed(
   const left = tally.leftLines()
   const undoLines = tally.written > 0 ? [undo] : []
   print([`${wording.done} ${keysText(tally.written)}.`, ...left, ...undoLines])
-  return { code: left.length > 0 ? EXIT_KEYS_LEFT : 0, revision, undo: undoLines }
-}
-
-/**
- * Returns the folders whose followers wait for an earlier write to finish. Its repeat may have
- * nothing left to write there, so only a marker can tell them. etcd keeps no reports.
- */
-async function waitingFolders(client: EtcdClient, range: WireRange): Promise<Key[]> {
-  if (range.rangeEnd === '') return []
-  // No follower is behind the first revision, so the members ask none of them to report.
-  const asked = client.service(SettingsService).watchers({ ...range, revision: 1 })
-  const watches = (await asked.catch(() => undefined))?.watches ?? []
-  const waiting = watches.filter(({ report }) => report?.awaitsWriter)
-  return waiting.map(({ key }) => (key > range.key ? key : range.key))
+  const revision = Math.max(start, keys.lastRevision)
+  return { code: left.length > 0 ? EXIT_KEYS_LEFT : code, revision, undo: undoLines }
 }
 
 /** Keeps refused values out of the batches, so that a small write stays one transaction. */

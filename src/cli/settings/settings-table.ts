@@ -156,7 +156,7 @@ export const SETTINGS_COMMANDS = {
       { syntax: '--prune', help: 'also delete the keys that the file lacks' },
       {
         syntax: '--force',
-        help: 'accept a source without keys, a --prune of over half the folder, or a write without markers',
+        help: 'accept a source without keys, a --prune of over half the folder, a half-written folder, or a write without markers',
       },
       {
         syntax: '--if-unchanged-since <revision>',

@@ -24,7 +24,6 @@ interface CacheContents {
   readonly entries: readonly FileEntry[]
   readonly overrides?: FolderState['layers']
   readonly refused?: FolderState['refused']
-  readonly unfinished?: FolderState['unfinished']
 }
 
 /** Several processes may share the file, so each replaces it whole. The values may be secrets. */
@@ -34,8 +33,8 @@ export async function writeCache(
   state: FolderState,
 ): Promise<void> {
   const [entries = [], ...overrides] = state.layers
-  const { revision, refused, unfinished } = state
-  const contents: CacheContents = { ...origin, revision, entries, overrides, refused, unfinished }
+  const { revision, refused } = state
+  const contents: CacheContents = { ...origin, revision, entries, overrides, refused }
   await writeDurably(path, JSON.stringify(contents), `${path}.${randomUUID()}`)
 }
 
@@ -46,8 +45,8 @@ export async function readCache(
   try {
     const cached = JSON.parse(await readFile(path, 'utf8')) as CacheContents
     checkOrigin(cached, origin)
-    const { revision, entries, overrides, refused, unfinished } = cached
-    return { revision, layers: [entries, ...(overrides ?? [])], refused, unfinished }
+    const { revision, entries, overrides, refused } = cached
+    return { revision, layers: [entries, ...(overrides ?? [])], refused }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw new Error(`the cache file ${path} is ignored: ${reasonOf(error)}`, { cause: error })

@@ -16,7 +16,6 @@ import { FolderCache, type FolderState } from './config-layers.ts'
 import type { FollowerOptions, SettingsConsumer } from './follower-types.ts'
 import { Reporter } from './reporter.ts'
 import { StateKeeper, type StateVerdict } from './state-keeper.ts'
-import { UnfinishedLayers } from './unfinished-layers.ts'
 
 /** Without a cache file, the start keeps trying for this long, which outlasts an election. */
 const START_MS = 7000
@@ -29,7 +28,6 @@ export class ConfigFollower {
   readonly #consumer: SettingsConsumer
   readonly #keeper: StateKeeper
   readonly #reporter: Reporter
-  readonly #unfinished: UnfinishedLayers
   readonly #stop = new AbortController()
   #start: { resolve(): void; reject(error: unknown): void } | undefined
   #following: Promise<void> | undefined
@@ -48,7 +46,6 @@ export class ConfigFollower {
     this.#label = folders.map(decodeKey).join(' + ')
     this.#client = new EtcdClient(connection)
     this.#reporter = new Reporter(options.name)
-    this.#unfinished = new UnfinishedLayers(this.#client)
     const origin = { folder: this.#label, endpoints: connection.endpoints }
     this.#keeper = new StateKeeper(options, origin, consumer, {
       onVerdict: (verdict) => this.#onVerdict(verdict),
@@ -101,7 +98,7 @@ export class ConfigFollower {
   async #follow(): Promise<void> {
     const { signal } = this.#stop
     const deadline = AbortSignal.timeout(START_MS)
-    this.#unfinished.prints = [...((await this.#keeper.loadCache())?.unfinished ?? [])]
+    await this.#keeper.loadCache()
     while (!signal.aborted) {
       try {
         await this.#readAndWatch().finally(() => this.#reporter.useStream())
@@ -122,15 +119,20 @@ export class ConfigFollower {
     const cache = new FolderCache(this.#client, folders)
     const ranges = folders.map(wirePrefix)
     const { header } = await this.#client.kv.range({ ...ranges[0], countOnly: true })
-    let startRevision = header?.revision ?? 0
+    const startRevision = header?.revision ?? 0
     await cache.load(startRevision)
-    // From before a dead write, this follower sees what one that was running has seen.
-    const before = await this.#unfinished.revisionBefore(cache, startRevision)
-    if (before !== undefined) await cache.load((startRevision = before))
-    await this.#unfinished.observe(cache, startRevision)
     let state = cache.state(startRevision)
-    const beganInWrite = state === undefined && before === undefined
-    await this.#offer(state)
+    let hasWhole = false
+    let earlier: FolderState | undefined
+    const offer = async (): Promise<void> => {
+      if (state === undefined) return
+      const { beforeWrite } = state
+      hasWhole ||= beforeWrite === undefined
+      if (hasWhole || beforeWrite === undefined) earlier = undefined
+      else earlier ??= await new FolderCache(this.#client, folders).wholeState(beforeWrite)
+      await this.#offer({ ...state, earlier })
+    }
+    await offer()
     // Starting at the next revision could miss a deletion: see watch.ts.
     const watches = ranges.map((range) => ({ ...range, startRevision }))
     const updates = cache.follow({
@@ -150,25 +152,21 @@ export class ConfigFollower {
       const { revision, changes } = update
       // A member sends progress to learn whether the follower is current as of that revision.
       if (update.isProgress && state && revision > state.revision) {
-        await this.#offer((state = { ...state, revision }))
+        state = { ...state, revision }
+        await offer()
       }
       if (changes.length === 0) continue
       // The folders' watches are not in step, so all are read again at this revision.
       if (ranges.length > 1) await cache.load(revision)
       state = cache.state(revision, ranges.length > 1 ? 0 : state?.writtenAt)
-      // The next attempt finds the settings before that write.
-      if ((await this.#unfinished.observe(cache, revision)) && beganInWrite) return
       this.#resetBackoff()
-      await this.#offer(state)
+      await offer()
     }
   }
 
-  async #offer(state: FolderState | undefined): Promise<void> {
-    const unfinished = state && this.#unfinished.of(state)
-    this.#reporter.setAwaitsWriter(!state || unfinished !== undefined)
-    if (state === undefined) return
+  async #offer(state: FolderState): Promise<void> {
     this.#hasRead = true
-    const settled = this.#keeper.offer({ ...state, unfinished })
+    const settled = this.#keeper.offer(state)
     if (this.#options.appliesEachRevision) await settled
   }
 

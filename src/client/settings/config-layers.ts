@@ -2,11 +2,12 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Key } from '../../base/key.ts'
-import { isMarkerKey } from '../../base/marker-keys.ts'
+import { isMarkerKey, revisionBefore } from '../../base/marker-keys.ts'
 import type { KeyValue } from '../../codec/generated/mvccpb.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
 import { byKey, type FileEntry } from '../../transfer/file-keys.ts'
 import type { EtcdClient } from '../etcd-client.ts'
+import { isRefusal } from '../errors/refusals.ts'
 import { wirePrefix } from '../reads/key-pages.ts'
 import { RangeCache } from '../watches/range-cache.ts'
 
@@ -16,8 +17,10 @@ export interface FolderState {
   readonly layers: readonly (readonly FileEntry[])[]
   /** The revision of the last put of a setting. The cache file does not keep it. */
   readonly writtenAt?: number
-  /** Set if a dead writer has left these settings, or in the cache file, later ones. */
-  readonly unfinished?: readonly string[] | undefined
+  /** Set if a dead writer has left these settings: the revision before its write. */
+  readonly beforeWrite?: number | undefined
+  /** The last whole state, if a follower has missed it. */
+  readonly earlier?: FolderState | undefined
   /** Set on a state that outlives its cluster: the fingerprint of the state that came back. */
   readonly refused?: string | undefined
 }
@@ -29,43 +32,25 @@ interface Setting extends FileEntry {
 
 /** See marker-keys.ts. */
 interface Marker {
-  readonly type: 'writing' | 'done'
-}
-
-export interface Layer {
-  readonly folder: Key
-  readonly settings: readonly Setting[]
-  /** Whether it has a marker of a write that is under way, and one of a write that has finished. */
-  readonly isWriting: boolean
-  readonly isDone: boolean
+  readonly type: 'marker'
+  readonly isLeased: boolean
+  readonly createRevision: number
 }
 
 export class FolderCache extends RangeCache<Setting | Marker> {
-  readonly #folders: readonly Key[]
-
   constructor(client: EtcdClient, folders: readonly Key[]) {
     const sources = folders.map((folder) => ({
       range: wirePrefix(folder),
-      parse: ({ key, value, lease, modRevision }: KeyValue): Setting | Marker | undefined => {
+      parse: (record: KeyValue): Setting | Marker | undefined => {
+        const { key, value, lease, createRevision, modRevision } = record
+        if (isMarkerKey(key)) return { type: 'marker', isLeased: lease !== 0n, createRevision }
         // Locks and instances come and go with their leases, and are not settings.
-        if (lease !== 0n && !isMarkerKey(key)) return undefined
-        if (lease !== 0n) return { type: value.length === 0 ? 'writing' : 'done' }
+        if (lease !== 0n) return undefined
         const text = Buffer.from(value).toString('latin1') as Bytes
         return { type: 'setting', key: key.slice(folder.length) as Bytes, value: text, modRevision }
       },
     }))
     super(client, sources)
-    this.#folders = folders
-  }
-
-  get layers(): Layer[] {
-    const { values } = this
-    return this.#folders.map((folder, index) => {
-      const all = values[index] ?? []
-      const has = (marker: Marker['type']): boolean => all.some(({ type }) => type === marker)
-      const settings = all.filter((one) => one.type === 'setting')
-      return { folder, settings, isWriting: has('writing'), isDone: has('done') }
-    })
   }
 
   /**
@@ -73,17 +58,32 @@ export class FolderCache extends RangeCache<Setting | Marker> {
    * since.
    */
   state(revision: number, lastPut = 0): FolderState | undefined {
-    const { layers } = this
-    if (layers.some(({ isWriting }) => isWriting)) return undefined
-    const writtenAt = layers
-      .flatMap(({ settings }) => settings)
+    const { values } = this
+    const markers = markersIn(values)
+    if (markers.some(({ isLeased }) => isLeased)) return undefined
+    const settings = values.map((layer) => layer.filter((one) => one.type === 'setting'))
+    const writtenAt = settings
+      .flat()
       .reduce((last, one) => Math.max(last, one.modRevision), lastPut)
-    return { revision, layers: layers.map(entriesOf), writtenAt }
+    const layers = settings.map((all) => all.map(({ key, value }) => ({ key, value })).sort(byKey))
+    return { revision, layers, writtenAt, beforeWrite: revisionBefore(markers) }
+  }
+
+  /** Reads the last state without markers up to `revision`, unless that is compacted. */
+  async wholeState(revision: number): Promise<FolderState | undefined> {
+    try {
+      await this.load(revision)
+    } catch (error) {
+      if (isRefusal(error, 'compacted')) return undefined
+      throw error
+    }
+    const before = revisionBefore(markersIn(this.values))
+    return before === undefined ? this.state(revision) : this.wholeState(before)
   }
 }
 
-export function entriesOf({ settings }: Layer): FileEntry[] {
-  return settings.map(({ key, value }) => ({ key, value })).sort(byKey)
+function markersIn(layers: readonly (readonly (Setting | Marker)[])[]): Marker[] {
+  return layers.flatMap((layer) => layer.filter((one) => one.type === 'marker'))
 }
 
 export function hasSameLayers(one: FolderState, other: FolderState): boolean {

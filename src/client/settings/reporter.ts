@@ -11,7 +11,6 @@ export class Reporter {
   readonly #id = randomBytes(8).toString('hex')
   readonly #name: string
   #sequence = 0
-  #awaitsWriter = false
   #verdict: StateVerdict = { considered: 0, applied: 0, rejection: undefined }
   #send: ((request: Uint8Array) => void) | undefined
 
@@ -22,12 +21,6 @@ export class Reporter {
   /** Call it with each new stream, and without one when that has ended. */
   useStream(send?: (request: Uint8Array) => void): void {
     this.#send = send
-    this.report(this.#verdict)
-  }
-
-  setAwaitsWriter(awaitsWriter: boolean): void {
-    if (awaitsWriter === this.#awaitsWriter) return
-    this.#awaitsWriter = awaitsWriter
     this.report(this.#verdict)
   }
 
@@ -42,7 +35,6 @@ export class Reporter {
       applied,
       rejected: rejection?.revision ?? 0,
       reason: shortened(maskSecrets(rejection?.reason ?? ''), REASON_MAX),
-      awaitsWriter: this.#awaitsWriter,
     }
     this.#send?.(encodeReportingRequest({ cancelRequest: { watchId: REPORT_WATCH_ID }, report }))
   }

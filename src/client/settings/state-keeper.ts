@@ -1,11 +1,10 @@
 /** Offers the states of some folders to a consumer, one at a time, and keeps the last good one. */
 
-import { isDeepStrictEqual } from 'node:util'
+import { halfWrittenText } from '../../base/marker-keys.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { decodeKey } from '../library/key-text.ts'
 import { readCache, writeCache, type CacheOrigin } from './config-cache.ts'
 import { hasSameLayers, type FolderState } from './config-layers.ts'
-import { UNFINISHED } from './dead-write.ts'
 import type { FollowerOptions, SettingsConsumer } from './follower-types.ts'
 import { withoutSecrets } from './quoted-secrets.ts'
 import { fingerprintOf, hasGoneBack } from './setback-guard.ts'
@@ -72,16 +71,14 @@ export class StateKeeper {
     this.#listener = listener
   }
 
-  /** Returns the state of the cache file, if there is one. */
-  async loadCache(): Promise<FolderState | undefined> {
+  async loadCache(): Promise<void> {
     const { cacheFile } = this.#options
-    if (cacheFile === undefined) return undefined
+    if (cacheFile === undefined) return
     try {
       this.#lastGood = await readCache(cacheFile, this.#origin)
     } catch (error) {
       this.#cacheError = error
     }
-    return this.#lastGood
   }
 
   /** Resolves once this state, or a newer one, has had its turn. */
@@ -142,6 +139,7 @@ export class StateKeeper {
 
   /** Puts `state` into effect, or else the last good one. */
   async #settle(state: FolderState | undefined): Promise<void> {
+    if (state?.earlier) await this.#catchUp(state.earlier)
     const objection = state && (await this.#objectionTo(state))
     const candidate = objection === undefined ? state : undefined
     const reason = candidate ? await this.#adopt(candidate) : objection
@@ -149,6 +147,11 @@ export class StateKeeper {
       if (await this.#discardsCache()) return this.#settle(state)
     } else if (!candidate && this.#lastGood) await this.#try(this.#lastGood)
     this.#announce(state, reason)
+  }
+
+  async #catchUp(state: FolderState): Promise<void> {
+    const isNew = state.revision > (this.#lastGood?.revision ?? 0)
+    if (isNew && (await this.#objectionTo(state)) === undefined) await this.#adopt(state)
   }
 
   #announce(state: FolderState | undefined, reason: string | undefined): void {
@@ -178,15 +181,7 @@ export class StateKeeper {
         'those stay in use until you write the settings again'
       )
     }
-    const { unfinished } = state
-    // A writer may have died before it changed anything.
-    const hasChanged = (i: number) => !isDeepStrictEqual(state.layers[i], lastGood?.layers[i])
-    if (unfinished?.some((print, i) => print !== '' && hasChanged(i))) {
-      // A compaction may remove the evidence before the next start.
-      if (lastGood && String(lastGood.unfinished) !== String(unfinished))
-        await this.#keep({ ...lastGood, unfinished })
-      return UNFINISHED
-    }
+    if (state.beforeWrite !== undefined) return halfWrittenText(state.beforeWrite)
     const retracted = this.#retracted
     if (retracted && hasSameLayers(state, retracted.state)) return retracted.reason
     this.#retracted = undefined
@@ -203,7 +198,7 @@ export class StateKeeper {
     const reason = await this.#try(state)
     if (reason !== undefined) return reason
     const known = this.#lastGood
-    const isKept = known && !known.refused && !known.unfinished && known.revision <= state.revision
+    const isKept = known && !known.refused && known.revision <= state.revision
     if (known && !hasSameLayers(state, known)) this.#formerGood = known
     if (!isKept || !hasSameLayers(state, known)) await this.#keep(state)
     this.#applied = state.revision

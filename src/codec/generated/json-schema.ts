@@ -558,7 +558,6 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [5, 'applied', 'int64'],
     [6, 'rejected', 'int64'],
     [7, 'reason', 'string'],
-    [8, 'awaits_writer', 'bool'],
   ],
   'settingspb.WatchedRange': [
     [1, 'key', 'bytes'],

@@ -1384,7 +1384,6 @@ export interface FollowerReport {
   readonly applied: number
   readonly rejected: number
   readonly reason: string
-  readonly awaitsWriter: boolean
 }
 
 export interface FollowerReportInput {
@@ -1395,7 +1394,6 @@ export interface FollowerReportInput {
   applied?: number | undefined
   rejected?: number | undefined
   reason?: string | undefined
-  awaitsWriter?: boolean | undefined
 }
 
 export function readFollowerReport(reader: Reader): FollowerReport {
@@ -1406,7 +1404,6 @@ export function readFollowerReport(reader: Reader): FollowerReport {
   let applied = 0
   let rejected = 0
   let reason = ''
-  let awaitsWriter = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1431,18 +1428,15 @@ export function readFollowerReport(reader: Reader): FollowerReport {
       case 0x3a:
         reason = reader.string()
         break
-      case 0x40:
-        awaitsWriter = reader.bool()
-        break
       default:
         reader.skip(tag)
     }
   }
-  return { id, sequence, name, considered, applied, rejected, reason, awaitsWriter }
+  return { id, sequence, name, considered, applied, rejected, reason }
 }
 
 export function sizeOfFollowerReport(message: FollowerReportInput): number {
-  const { id, sequence, name, considered, applied, rejected, reason, awaitsWriter } = message
+  const { id, sequence, name, considered, applied, rejected, reason } = message
   let size = 0
   if (id !== undefined && id.length !== 0) {
     size += 1 + sizeOfString(id)
@@ -1465,9 +1459,6 @@ export function sizeOfFollowerReport(message: FollowerReportInput): number {
   if (reason !== undefined && reason.length !== 0) {
     size += 1 + sizeOfString(reason)
   }
-  if (awaitsWriter === true) {
-    size += 1 + 1
-  }
   return size
 }
 
@@ -1476,12 +1467,8 @@ export function writeFollowerReport(
   end: number,
   message: FollowerReportInput,
 ): number {
-  const { id, sequence, name, considered, applied, rejected, reason, awaitsWriter } = message
+  const { id, sequence, name, considered, applied, rejected, reason } = message
   let pos = end
-  if (awaitsWriter === true) {
-    buffer[--pos] = 1
-    buffer[--pos] = 0x40
-  }
   if (reason !== undefined && reason.length !== 0) {
     pos = writeString(buffer, pos, reason)
     buffer[--pos] = 0x3a

@@ -4,16 +4,14 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { z } from 'zod'
 import type { ConfigOptions } from '../../../src/client.ts'
 import { EtcdClient } from '../../../src/client/etcd-client.ts'
-import { Reporter } from '../../../src/client/settings/reporter.ts'
+import { FolderCache } from '../../../src/client/settings/config-layers.ts'
 import { RemoteKeys } from '../../../src/revert/remote-keys.ts'
 import { SettingsService } from '../../../src/codec/generated/settingspb.ts'
 import { startCluster, watchConfig } from '../../../src/embed.ts'
-import { keyOf } from '../../../src/mvcc/kv.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { builtEmbed } from '../../console/built-embed.ts'
 import { open, operator } from '../../client/library/support.ts'
 import { base64, JsonClient } from '../../console/json-client.ts'
-import { k } from '../../server/support/requests.ts'
 import { deferred } from '../../support/deferred.ts'
 import { PATIENCE_MS, PATIENT_TIMEOUTS } from '../../support/patience.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
@@ -22,6 +20,7 @@ import { runInProcess } from '../in-process.ts'
 
 const WAIT = `--wait ${PATIENCE_MS}ms`
 const UNFINISHED = /revision \d+ is rejected: .* has stopped halfway/
+const LEASE = /quorate-writing-([\da-f]{2,})/
 const schema = z.object({ n: z.coerce.number() })
 const bed = new TestBed()
 let endpoints: string[]
@@ -92,13 +91,17 @@ function midway(action: () => Promise<unknown>): void {
   onTestFinished(() => spy.mockRestore())
 }
 
-/** Writes only the first keys of `a`. Returns a function that makes the markers expire. */
+/** Writes only the first keys of `a`. Returns a function that ends the writer's lease. */
 async function failMidway(folder: string, file = many('new')): Promise<() => Promise<string>> {
   midway(() => Promise.reject(new Error('killed')))
   expect((await quorate(apply(folder), file)).code).toBe(1)
   vi.restoreAllMocks()
-  const [, lease] = /quorate-writing-(\w+)/.exec(await ok(`get ${folder} --prefix --keys-only`))!
+  const [, lease] = LEASE.exec(await ok(`get ${folder} --prefix --keys-only`))!
   return () => ok(`lease revoke ${lease}`)
+}
+
+async function currentRevision(): Promise<number> {
+  return (await operator({ endpoints }).maintenance.status({})).header!.revision
 }
 
 function writesAsOneState(): void {
@@ -124,14 +127,14 @@ function writesAsOneState(): void {
     expect(await ok('get /big/ --prefix --keys-only')).not.toContain('quorate-writing')
   })
 
-  test('followers reject an unfinished write until a setting changes', async () => {
+  test('followers reject an unfinished write until it is repeated', async () => {
     await ok(apply('/dead/'), many('old'))
     const { states, problems } = await follow('/dead/')
     const expire = await failMidway('/dead/')
     await expire()
     await expect.poll(() => problems).toEqual([expect.stringMatching(UNFINISHED)])
-    const db = await open({ endpoints })
-    await db.put('/dead/lock', '', { lease: await db.lease({ ttl: 600 }) })
+    await ok('put /dead/z/k0 new')
+    await expect.poll(() => problems).toHaveLength(2)
     await ok(apply('/dead/'), many('new'))
     await expect.poll(() => states).toEqual(['old', 'new'])
   })
@@ -153,10 +156,10 @@ function writesAsOneState(): void {
     await ok('put /stay/shared/a old')
     const [layers, cacheFile] = [['/stay/shared/', '/stay/app/'], `${bed.temporaryDirectory()}/c`]
     const expire = await failMidway('/stay/app/')
-    const waits = vi.spyOn(Reporter.prototype, 'setAwaitsWriter')
-    onTestFinished(() => waits.mockRestore())
+    const reads = vi.spyOn(FolderCache.prototype, 'state')
+    onTestFinished(() => reads.mockRestore())
     const early = follow(layers, { cacheFile })
-    await expect.poll(() => waits.mock.lastCall).toEqual([true])
+    await expect.poll(() => reads.mock.lastCall).toBeDefined()
     await expire()
     const { config, states, problems } = await early
     await expect.poll(() => problems).toEqual([expect.stringMatching(UNFINISHED)])
@@ -167,31 +170,48 @@ function writesAsOneState(): void {
     await db.put('/stay/shared/b', 'old')
     await expect.poll(() => problems).toHaveLength(2)
     expect(states).toEqual(['old'])
-    expect((await quorate('export /stay/app/')).text).toContain('/stay/app/ is half-written')
     await config.close()
-    const { header } = await operator({ endpoints }).maintenance.status({})
-    await ok(`compaction ${header!.revision}`)
+    await ok(`compaction ${await currentRevision()}`)
     expect((await follow(layers, { cacheFile })).states).toEqual(['old'])
+    await expect(follow(layers)).rejects.toThrow(UNFINISHED)
+    expect((await quorate('export /stay/app/')).text).toContain('/stay/app/ is half-written')
   })
 
-  test('a copy of a marker without its lease holds up no export', async () => {
-    const db = await open({ endpoints })
-    const lease = await db.lease({ ttl: 600 })
-    await db.put('/copied/lock', '', { lease })
-    await db.put('/copied/a.quorate-writing-1', '')
-    await db.put('/copied/a', 'new')
-    expect(await ok('export /copied/')).toContain('a: new')
-  })
+  test.each([
+    ['before', false],
+    ['after', true],
+  ])(
+    'a repeat %s the expiry also reaches a folder that it leaves as it is',
+    async (name, isLate) => {
+      const top = `/${name}/`
+      await ok(apply(top), many('old', 50))
+      const all = [await follow(top), await follow(`${top}a/`)]
+      const expire = await failMidway(top, many('new', 50))
+      if (isLate) await expire()
+      await ok(apply(top), many('new', 50))
+      if (!isLate) await expire()
+      for (const { states } of all) await expect.poll(() => states).toEqual(['old', 'new'])
+    },
+  )
 
-  test('a writer that dies before its first change holds up no other layer', async () => {
-    await ok(apply('/none/'), '{"shared": {"a": "old"}, "app": {"b": "old"}}')
-    const { states } = await follow(['/none/shared/', '/none/app/'])
-    const db = await open({ endpoints })
-    const lease = await db.lease({ ttl: 600 })
-    await db.put('/none/app/b.quorate-writing-1', '', { lease })
-    await lease.revoke()
-    await db.put('/none/shared/a', 'new')
-    await expect.poll(() => states).toEqual(['old', 'new,old'])
+  test('only a repeat, an undo or --force ends a dead write', async () => {
+    await ok(apply('/end/'), many('old', 3000))
+    const markers = async () =>
+      (await ok('get /end/ --prefix --keys-only')).match(/quorate-writing/g)?.length ?? 0
+    const revert = (revision: number) => quorate(`revert /end/ --prefix --rev ${revision} --yes`)
+    const die = async () => (await failMidway('/end/', many('new', 50)))()
+    const before = await currentRevision()
+    await die()
+    const left = { code: 3, text: expect.stringContaining(`revert to revision ${before}`) }
+    expect(await quorate(apply('/end/'), '{"other": 1}')).toEqual(left)
+    expect(await quorate(apply('/end/', '--dry-run'), '{"other": 1}')).toEqual(left)
+    await revert((await currentRevision()) - 1)
+    expect(await markers()).toBe(3)
+    expect((await revert(before)).code).toBe(0)
+    expect(await markers()).toBe(0)
+    await die()
+    await ok(apply('/end/', '--force'), '{"other": 1}')
+    expect(await markers()).toBe(0)
   })
 
   test('export and --from-prefix wait for a write, and refuse a dead one until a repair', async () => {
@@ -204,8 +224,8 @@ function writesAsOneState(): void {
     const lease = BigInt(`0x${range.mock.lastCall![0].key!.split('-').at(-1)}`)
     await operator({ endpoints }).lease.leaseRevoke({ id: lease })
     expect(await copying).toMatchObject({ code: 1, text: expect.stringContaining('half-written') })
-    await ok('del /from/z/k0')
-    expect(await ok('export /from/')).toContain('k1: old')
+    await ok(apply('/from/'), many('new'))
+    expect(await ok('export /from/')).toContain('k1: new')
   })
 
   test('--if-unchanged-since refuses a put or a deletion, but not a lock or another folder', async () => {
@@ -261,68 +281,47 @@ describe('one member', () => {
   })
   writesAsOneState()
 
-  test.each([
-    ['/before/', false],
-    ['/after/', true],
-  ])(
-    'a repeat %s the expiry also reaches a folder that it leaves as it is',
-    async (top, isLate) => {
-      await ok(apply(top), many('old', 50))
-      const all = [await follow(top), await follow(`${top}a/`)]
-      const expire = await failMidway(top, many('new', 50))
-      if (isLate) await expire()
-      const settings = operator({ endpoints }).service(SettingsService)
-      const waiting = async () =>
-        (await settings.watchers({ key: k(`${top}a/k0`) })).watches.map((one) => one.report)
-      const report = {
-        awaitsWriter: true,
-        ...(isLate && { reason: expect.stringMatching(/half/) }),
-      }
-      await expect.poll(waiting).toMatchObject([report, report])
-      await ok(apply(top), many('new', 50))
-      if (!isLate) await expire()
-      for (const { states } of all) await expect.poll(() => states).toEqual(['old', 'new'])
-    },
-  )
-
-  test.each([
-    ['apply', apply('/apply/', WAIT)],
-    ['revert', 'revert /revert/ --prefix --at now'],
-  ])('%s with nothing left to write ends the rejection', async (name, line) => {
-    await ok(apply(`/${name}/`), '{"a": "old"}')
-    const { states } = await follow(`/${name}/`)
-    const db = await open({ endpoints })
-    const lease = await db.lease({ ttl: 600 })
-    await db.put(`/${name}/a.quorate-writing-1`, '', { lease })
-    await db.put(`/${name}/a`, 'new')
-    await lease.revoke()
-    await expect.poll(() => ok(`watchers /${name}/`)).toContain('REJECTED')
-    await ok(line, '{"a": "new"}')
-    await expect.poll(() => states).toEqual(['old', 'new'])
+  test('a repeat with nothing left to write ends the rejection, and diff asks for it', async () => {
+    await ok(apply('/rest/'), '{"a": "old"}')
+    const { states } = await follow('/rest/')
+    const diff = () => quorate('diff /rest/ - --format json', '{"a": "new"}')
+    await ok('put /rest/a.quorate-writing-0 -')
+    await ok('put /rest/a new')
+    await expect.poll(() => ok('watchers /rest/')).toContain('REJECTED')
+    expect(await diff()).toEqual({ code: 1, text: expect.stringContaining('Remove the markers') })
+    await ok(apply('/rest/', WAIT), '{"a": "new"}')
+    expect(states).toEqual(['old', 'new'])
+    expect((await diff()).code).toBe(0)
   })
 
-  test('/kv/ serves the earlier settings during a write, and no marker', async () => {
-    const read = async () => (await fetch(`${endpoints[0]}/kv/plain/`)).json()
+  test('/kv/ never serves a part of a write', async () => {
+    const get = () => fetch(`${endpoints[0]}/kv/plain/`)
+    const read = async () => (await get()).json()
     await ok(apply('/plain/'), many('old'))
-    let during: unknown
-    midway(async () => (during = await read()))
+    const expire = await failMidway('/plain/')
+    expect(await read()).toEqual(JSON.parse(many('old')))
+    await expire()
+    expect(await read()).toEqual(JSON.parse(many('old')))
+    await ok(`compaction ${await currentRevision()}`)
+    const refused = await get()
+    expect([refused.status, await refused.text()]).toEqual([503, expect.stringMatching(/halfway/)])
     await ok(apply('/plain/'), many('new'))
-    expect(during).toEqual(JSON.parse(many('old')))
     expect(await read()).toEqual(JSON.parse(many('new')))
   })
 
-  test('a write fails if its markers expire before it can tell the followers', async () => {
-    const client = operator({ endpoints })
-    midway(async () => {
-      const { kvs } = await client.kv.range({ key: k('/late/'), rangeEnd: k('/late0') })
-      const [, lease] = /quorate-writing-([\da-f]+)/.exec(kvs.map(keyOf).join())!
-      await client.lease.leaseRevoke({ id: BigInt(`0x${lease}`) })
-    })
-    const flat = Object.fromEntries(Array.from({ length: 300 }, (_, i) => [`k${i}`, 'new']))
-    expect(await quorate(apply('/late/'), JSON.stringify(flat))).toEqual({
-      code: 1,
-      text: expect.stringMatching(/To finish: .*after writing 300 of 300 keys/s),
-    })
+  test('a writer that has lost its lease still finishes', async () => {
+    const flat = (value: string) => JSON.stringify(JSON.parse(many(value, 300)).a)
+    await ok(apply('/late/'), flat('old'))
+    const { states } = await follow('/late/')
+    midway(async () => ok(`lease revoke ${LEASE.exec(await ok('get /late/ --prefix'))![1]}`))
+    await ok(apply('/late/'), flat('new'))
+    await expect.poll(() => states).toEqual(['old', 'new'])
+  })
+
+  test('a write that is refused from its start leaves no marker', async () => {
+    await ok('quota set /tight/ --keys 10')
+    expect((await quorate(apply('/tight/'), many('new', 200))).code).toBe(1)
+    expect(await ok('get /tight/ --prefix')).toBe('')
   })
 
   test('a refused marker stops an apply unless it is forced, but never a revert', async () => {
@@ -352,21 +351,45 @@ describe('one member', () => {
     expect(await revision()).toBe(before + 1)
   })
 
+  const step = (folder: string, more: object) =>
+    new JsonClient(endpoints[0]!).call('ui/api/revert', {
+      key: base64(folder),
+      isFolder: true,
+      ...more,
+    })
+  const entry = (key: string) => ({ entries: [[base64(key), base64('new')]] })
+
   test('an import of several steps in the console reaches a follower as one state', async () => {
     await ok(apply('/ui/'), '{"a": "old", "b": "old"}')
     const { states, problems } = await follow('/ui/')
-    const step = (name: string, more: object) =>
-      new JsonClient(endpoints[0]!).call('ui/api/revert', {
-        key: base64('/ui/'),
-        isFolder: true,
-        entries: [[base64(`/ui/${name}`), base64('new')]],
-        ...more,
-      })
-    const { lease } = await step('a', { hasMore: true })
-    await step('b', { lease })
+    const { lease } = await step('/ui/', { ...entry('/ui/a'), hasMore: true })
+    await step('/ui/', { ...entry('/ui/b'), lease })
     await expect.poll(() => states).toEqual(['old', 'new'])
     expect(problems).toEqual([])
   })
+
+  test.each(['continues', 'repeats', 'undoes', 'reverts'])(
+    'the console ends a stopped import if it %s it',
+    async (way) => {
+      const top = `/${way}/`
+      const isHalfWritten = async () => (await quorate(`export ${top}`)).code === 1
+      await ok(apply(top), '{"a": "old", "b": "old"}')
+      const since = await currentRevision()
+      const { lease, revisions } = await step(top, { ...entry(`${top}a`), hasMore: true })
+      await ok(`lease revoke ${BigInt(lease).toString(16)}`)
+      await step(top, entry(`${top}other`))
+      await step(top, { revisions: [since] })
+      expect(await isHalfWritten()).toBe(true)
+      const requests = {
+        continues: { ...entry(`${top}b`), lease, since },
+        repeats: entry(`${top}a`),
+        undoes: { revisions },
+        reverts: { to: since },
+      }
+      await step(top, requests[way as 'undoes'])
+      expect(await isHalfWritten()).toBe(false)
+    },
+  )
 
   test('--wait succeeds for followers above, below and behind another layer, and with nothing to change', async () => {
     await ok(apply('/w/'), '{"app": {"n": 1, "sub": {"n": 1}}, "canary": {"n": 9}}')

@@ -18,11 +18,14 @@ import { shownMessage } from '../history/change-text.ts'
 import { pastOf, type Past, type PastFlags } from './past.ts'
 import { keyText, listLines, previewLines } from '../../formats/revert-text.ts'
 import {
+  completionLines,
   EXIT_KEYS_LEFT,
+  leavesKeys,
   revertLine,
   review,
-  warnOfRoom,
+  warnOfReview,
   writeReviewed,
+  type Goal,
   type Review,
 } from '../../review/reviewed-write.ts'
 import { SHOWN } from '../../review/tally.ts'
@@ -46,15 +49,16 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
     const past = await pastOf(client, range, flags)
     const neededRevision = flags.from === undefined ? past.revision : undefined
     const writesQuotas = flags.prefix === true && QUOTA_PREFIX.startsWith(args[0])
-    const goal = { ...past, range, neededRevision, writesQuotas }
+    const completes: Goal['completes'] = (marker) => marker.createRevision > (neededRevision ?? 0)
+    const goal = { ...past, range, neededRevision, writesQuotas, completes }
     const reviewed = await review(invocation, goal)
     print(reviewLines(invocation, past, reviewed))
     const { total, refused, problems } = reviewed
     if (total > 0 && flags.from === undefined)
       print(await undoneMessageLines(client, range, past.revision, flags))
-    warnOfRoom(reviewed)
+    warnOfReview(reviewed)
     for (const problem of problems.slice(0, SHOWN)) warn(visible(problem))
-    if (flags.dryRun) return refused.skipped > 0 ? EXIT_KEYS_LEFT : 0
+    if (flags.dryRun) return leavesKeys(reviewed) ? EXIT_KEYS_LEFT : 0
     if (total > 0 && !flags.yes)
       await confirm(invocation, `Revert ${keysText(total - refused.skipped)}?`)
     const { code } = await writeReviewed(invocation, goal, reviewed, {
@@ -89,6 +93,7 @@ function reviewLines({ args, flags }: RevertInvocation, past: Past, reviewed: Re
     ...listLines(leaving, counts.leased, leased.slice(0, 3)),
     ...reviewed.refused.linesOf('too-large', 'Cannot write'),
     ...reviewed.refused.linesOf('bad-value', 'Cannot write'),
+    ...completionLines(reviewed),
   ]
 }
 

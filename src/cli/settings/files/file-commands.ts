@@ -3,6 +3,7 @@
 import { counted, keysText } from '../../../base/amounts.ts'
 import type { Key } from '../../../base/key.ts'
 import { liveStateText } from '../../../base/mark-keys.ts'
+import { markedKeyOf } from '../../../base/marker-keys.ts'
 import { reasonOf } from '../../../base/reason.ts'
 import { UsageError } from '../../../base/usage-error.ts'
 import { visible } from '../../../base/visible-text.ts'
@@ -21,10 +22,12 @@ import { keyOfText } from '../../process/raw-text.ts'
 import { keyText, listLines, previewLines } from '../../formats/revert-text.ts'
 import {
   EXIT_KEYS_LEFT,
+  completionLines,
+  leavesKeys,
   revertLine,
   review,
   stateReader,
-  warnOfRoom,
+  warnOfReview,
   writeReviewed,
   type Goal,
   type Review,
@@ -70,7 +73,8 @@ const UNWRITTEN = { createRevision: 0, modRevision: 0, version: 0, lease: 0n }
 export async function diffFolder(invocation: FileInvocation): Promise<number> {
   const goal = await goalOf(invocation, true)
   const reviewed = await reviewFolder(invocation, goal, Infinity)
-  const code = reviewed.total + reviewed.blocked.size + goal.source.doubtful > 0 ? 1 : 0
+  const { total, blocked, unfinished } = reviewed
+  const code = total + blocked.size + goal.source.doubtful === 0 && unfinished.isEmpty ? 0 : 1
   // A reader that stops early, as `| head` does, must not make the two look equal.
   if (code !== 0) process.stdout.prependOnceListener('error', () => process.exit(code))
   printReview(invocation, reviewed)
@@ -105,7 +109,7 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
     throw new Error(`nothing was changed: ${loss}; if the source is complete, add --force`)
   }
   if (await hasChanged(invocation, goal, reviewed)) return EXIT_CHANGED
-  if (flags.dryRun) return refused.skipped + goal.source.doubtful > 0 ? EXIT_KEYS_LEFT : 0
+  if (flags.dryRun) return leavesKeys(reviewed) || goal.source.doubtful > 0 ? EXIT_KEYS_LEFT : 0
   if (total > 0 && !flags.yes) {
     await confirm(invocation, `Write ${keysText(total - refused.skipped)}?`)
     if (await hasChanged(invocation, goal, reviewed)) return EXIT_CHANGED
@@ -202,6 +206,7 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
   const { entries, skipped } = source
   const isPruned = (key: Key): boolean =>
     (prunes || source.isInList?.(key) === true) && !skipped.has(key)
+  let names: ReadonlySet<Key> | undefined
   const recordOf = ({ key, value }: FileEntry): KeyValue => ({
     ...UNWRITTEN,
     key,
@@ -213,6 +218,11 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
     source,
     isPruned,
     needsMarkers: !invocation.flags.force,
+    completes({ key: marker }) {
+      const key = markedKeyOf(marker)
+      if (invocation.flags.force || isPruned(key)) return true
+      return (names ??= new Set(entries.map((entry) => entry.key))).has(key)
+    },
     async *state(): KeyPages {
       for (let at = 0; at < entries.length; at += PAGE_KEYS) {
         yield entries.slice(at, at + PAGE_KEYS).map(recordOf)
@@ -282,7 +292,8 @@ function printReview({ args, flags }: FileInvocation, reviewed: FolderReview): v
       [...blocked].slice(0, SHOWN),
     ),
     ...reviewed.refused.linesOf('too-large', 'Cannot write'),
+    ...completionLines(reviewed),
   ]
   print(lines.length > 0 ? lines : ['Nothing to change.'])
-  warnOfRoom(reviewed)
+  warnOfReview(reviewed)
 }

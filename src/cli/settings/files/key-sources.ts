@@ -5,12 +5,11 @@
 import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { keysText } from '../../../base/amounts.ts'
-import type { Key } from '../../../base/key.ts'
-import { isMarkerKey } from '../../../base/marker-keys.ts'
+import { halfWrittenText, isMarkerKey, revisionBefore } from '../../../base/marker-keys.ts'
 import { isMarkKey, liveStateText } from '../../../base/mark-keys.ts'
 import { UsageError } from '../../../base/usage-error.ts'
 import type { EtcdClient } from '../../../client/etcd-client.ts'
-import { revisionBeforeDeadWrite, UNFINISHED } from '../../../client/settings/dead-write.ts'
+import type { KeyValue } from '../../../codec/generated/mvccpb.ts'
 import { RemoteKeys } from '../../../revert/remote-keys.ts'
 import type { Bytes } from '../../../transfer/byte-text.ts'
 import { FileError, FileKeys, type FileReadOptions } from '../../../transfer/file-keys.ts'
@@ -61,15 +60,14 @@ export async function readFolders(
     limitHeapGrowth({ keys: count })
     const prefix = keyOfText(folder)
     const keys = new FileKeys()
-    let writtenAt = 0
-    let marker: Key | undefined
+    const markers: KeyValue[] = []
     await new Progress().during(async (progress) => {
       for await (const page of remote.pages(range, revision)) {
         progress.add('reading', page.length, count, 'keys')
-        for (const { key, value, lease, modRevision } of page) {
-          if (lease !== 0n && isMarkerKey(key) && value.length === 0) marker = key
-          if (lease === 0n) writtenAt = Math.max(writtenAt, modRevision)
-          if (lease !== 0n || isMarkKey(key)) leased++
+        for (const record of page) {
+          const { key, value, lease } = record
+          if (isMarkerKey(key)) markers.push(record)
+          else if (lease !== 0n || isMarkKey(key)) leased++
           else {
             const text = Buffer.from(value).toString('latin1') as Bytes
             keys.add(key.slice(prefix.length) as Bytes, text)
@@ -77,14 +75,15 @@ export async function readFolders(
         }
       }
     })
+    const marker = markers.find(({ lease }) => lease !== 0n)?.key
     if (marker !== undefined) {
       warn(`waiting for a write to ${keyText(prefix)}`)
       while ((await remote.range({ key: marker, countOnly: true })).count > 0) await sleep(POLL_MS)
       return readFolders(client, folders, onEmpty)
     }
-    const read = { folder: prefix, revision, count: keys.entries.length, writtenAt }
-    if ((await revisionBeforeDeadWrite(client, read)) !== undefined)
-      throw new Error(`${keyText(prefix)} is half-written: ${UNFINISHED}`)
+    const before = revisionBefore(markers)
+    if (before !== undefined)
+      throw new Error(`${keyText(prefix)} is half-written: ${halfWrittenText(before)}`)
     if (count === 0) onEmpty(folder)
     layers.push(keys)
   }

@@ -5,7 +5,6 @@
 
 import { prefixRange, type KeyRange } from '../../../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../../../base/key.ts'
-import { isMarkerKey } from '../../../base/marker-keys.ts'
 import { reasonOf } from '../../../base/reason.ts'
 import { MEMORY_STOP_CAUSE } from '../../../client/retries/memory-stop-errors.ts'
 import { areMemoryStops } from '../../../client/errors/memory-stop.ts'
@@ -16,7 +15,6 @@ import { isWritten, type Difference } from '../../../revert/differences.ts'
 import { revert, type RevertListener, type RevertOutcome } from '../../../revert/revert.ts'
 import { RoomForecast } from '../../../revert/room-forecast.ts'
 import { ValueScreen } from '../../../revert/value-screen.ts'
-import { WriteMarkers } from '../../../revert/write-markers.ts'
 import type { CheckedValue } from '../../../codec/generated/settingspb.ts'
 import { StatusError } from '../../../rpc/status.ts'
 import type { ClientCall } from '../../../server/caller.ts'
@@ -36,7 +34,15 @@ import { base64 } from '../prefix.ts'
 import { ResponseRoom } from '../response-room.ts'
 import { excerptOf } from './excerpt.ts'
 import { LocalWrites, type LocalWritePorts } from './local-writes.ts'
-import { readEntries, readStep, targetOf, type Step } from './stored-differences.ts'
+import { completedMarkers, hasLastingMarker, markersOf } from './step-markers.ts'
+import {
+  readEntries,
+  readStep,
+  targetOf,
+  type Interval,
+  type RevertRevisions,
+  type Step,
+} from './stored-differences.ts'
 
 export interface RevertPorts
   extends LocalWritePorts, Pick<MemberView, 'applier' | 'reads' | 'settings'> {}
@@ -46,6 +52,10 @@ interface ReadableStep extends Step {
   readonly isPartial: boolean
   /** The oldest revision that a revert reads. An import has none. */
   readonly neededRevision?: number
+  readonly intervals: readonly Interval[]
+  readonly target?: RevertRevisions
+  /** The keys of an import that have a lasting marker. */
+  readonly marked?: readonly Key[]
 }
 
 const SLICE_KEYS = 100
@@ -136,9 +146,15 @@ export async function revertStep(
       onOutcome: (key, outcome) => keys[outcome].push(key),
       onRevision: (revision) => revisions.push(revision),
     }
+    await markers.mark(step.marked ?? [])
     const isStep = hasMore || markers.lease !== undefined
     await markers.during(() => revert(pages, writes, listener, { markers, isStep }))
-    if (!hasMore) await markers.finish()
+    if (!hasMore) {
+      const completed = await ports.reads.run(call, (yieldTurn) =>
+        completedMarkers(ports.applier.store, step.intervals, since, step.target, yieldTurn),
+      )
+      await markers.finish(completed.filter((key) => mayDelete(ports, key, call)))
+    }
   } catch (thrown) {
     if (!(thrown instanceof StatusError)) throw thrown
     const isStop =
@@ -151,6 +167,8 @@ export async function revertStep(
   // A guard also fails if a lost attempt was still running, and won.
   const mayHaveMissed = writes.isInDoubt || keys.conflict.length > 0
   const own = mayHaveMissed ? await ownWrites(ports, step.differences, since, call) : earlier
+  // An undo of an unfinished write must remove its markers.
+  const marking = hasMore || error !== null ? markers.revisions : []
   // A repeated step finds the same keys again, and must not count them twice.
   const left = (found: readonly Key[]): RevertResponse['conflict'] =>
     error === null
@@ -162,7 +180,7 @@ export async function revertStep(
     tooLarge: left(keys['too-large']),
     badValue: left(keys['bad-value']),
     denied: left([...denied].map(({ key }) => key)),
-    revisions: [...new Set([...revisions, ...own.values()])],
+    revisions: [...new Set([...revisions, ...own.values(), ...marking])],
     isInDoubt: writes.isInDoubt && error !== null,
     error,
     lease: markers.lease?.toString(),
@@ -186,17 +204,6 @@ function ownWrites(
     }
     return found
   })
-}
-
-/** Takes over the markers of the earlier steps, unless they have expired. */
-async function markersOf(writes: LocalWrites, lease: bigint | undefined): Promise<WriteMarkers> {
-  const markers = new WriteMarkers(writes, () => undefined)
-  if (lease === undefined) return markers
-  const keys = await writes.keysOf(lease)
-  if (keys.length === 0 || !keys.every(isMarkerKey)) return markers
-  await writes.renew(lease)
-  markers.resume(lease, keys)
-  return markers
 }
 
 /** Returns the entries that differ, so that a bad value that is already stored blocks no import. */
@@ -252,12 +259,14 @@ function readable(
         yieldTurn,
         room,
       )
-      return { ...step, revision, isPartial: false }
+      const marked = entries.map(([one]) => one).filter((one) => hasLastingMarker(store, one))
+      return { ...step, revision, isPartial: false, intervals, marked }
     }
     const target = targetOf(request, revision)
     const after = request.key('after')
     const step = await readStep(store, target, intervals, after, since, yieldTurn, room)
-    return { ...step, revision, isPartial: !allowed.holds(range), neededRevision: target.oldest }
+    const isPartial = !allowed.holds(range)
+    return { ...step, revision, isPartial, neededRevision: target.oldest, intervals, target }
   })
 }
 
@@ -266,8 +275,11 @@ function screenOf({ settings }: RevertPorts, call: ClientCall): ValueScreen {
 }
 
 /** Keeps one forbidden key from failing its whole transaction. The applier has the last word. */
-function isDenied({ access }: RevertPorts, difference: Difference, call: ClientCall): boolean {
-  if (!isWritten(difference)) return false
-  const value = { key: difference.key, rangeEnd: EMPTY_KEY, prevKv: false }
-  return access.problemWith({ case: 'deleteRange', value }, call.identity) !== undefined
+function isDenied(ports: RevertPorts, difference: Difference, call: ClientCall): boolean {
+  return isWritten(difference) && !mayDelete(ports, difference.key, call)
+}
+
+function mayDelete({ access }: RevertPorts, key: Key, call: ClientCall): boolean {
+  const value = { key, rangeEnd: EMPTY_KEY, prevKv: false }
+  return access.problemWith({ case: 'deleteRange', value }, call.identity) === undefined
 }

@@ -19,7 +19,7 @@ const SLICE_KEYS = 100
 const SLICE_BYTES = 256 * 1024
 
 /** Keys from `start` up to `end`, which is undefined for no upper bound. */
-interface Interval {
+export interface Interval {
   readonly start: Key
   readonly end: Key | undefined
 }

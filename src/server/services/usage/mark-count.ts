@@ -18,7 +18,7 @@ export function countMarks(store: Store, prefix: Key): number {
   return count
 }
 
-/** Markers may be anywhere, but last only seconds. So they are noted as they are written. */
+/** Markers may be anywhere, but rarely last. So they are noted as they are written. */
 export class LiveMarkers {
   readonly #store: Store
   readonly #keys = new Set<Key>()
