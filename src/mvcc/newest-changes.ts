@@ -3,7 +3,7 @@
 import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import { isMarkerKey } from '../base/marker-keys.ts'
-import { entriesOf, isLive, newestMain, type KeyEntry, type KeyIndex } from './key-index.ts'
+import { entriesOf, newestMain, type KeyEntry, type KeyIndex } from './key-index.ts'
 import { isBefore } from './revision.ts'
 import type { TreeIndex } from './tree-index.ts'
 
@@ -20,7 +20,7 @@ export interface PastChange extends KeyEntry {
  */
 const TIES_MAX = 1000
 
-/** Returns at most `max` (>= 1) changes, newest first, without spent markers and compacted ones. */
+/** Returns at most `max` (>= 1) changes, newest first, without markers and compacted ones. */
 export function newestChanges(
   index: Pick<TreeIndex, 'visitNewest'>,
   range: KeyRange,
@@ -35,7 +35,7 @@ export function newestChanges(
     return ties < TIES_MAX ? last.main : last.main + 1
   }
   index.visitNewest(range, floor, (key, keyIndex) => {
-    if (isSpentMarker(key, keyIndex)) return
+    if (isMarkerKey(key)) return
     if (newestMain(keyIndex) === floor()) ties++
     const entries = readableEntries(keyIndex, max + 1, compacted)
     for (let at = entries.length - 1; at >= 0; at--) {
@@ -71,9 +71,4 @@ function insert(changes: PastChange[], change: PastChange): void {
     else high = middle
   }
   changes.splice(low, 0, change)
-}
-
-/** A marker that still exists is listed, so that a revert finds it without reading all keys. */
-export function isSpentMarker(key: Key, index: KeyIndex): boolean {
-  return isMarkerKey(key) && !isLive(index)
 }

@@ -2,8 +2,9 @@
 
 import { rangeEnd, rangeStart, type KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
+import { isMarkerKey } from '../base/marker-keys.ts'
 import { countUpTo, entryAt, type KeyIndex } from './key-index.ts'
-import { isSpentMarker, type PastChange } from './newest-changes.ts'
+import type { PastChange } from './newest-changes.ts'
 import type { Revision } from './revision.ts'
 import type { TreeIndex } from './tree-index.ts'
 
@@ -44,7 +45,7 @@ export async function pastChanges(
 
 /**
  * Visits the keys in the range that changed after the revision `after()`, in key order, and
- * skips spent markers. `visit` returns its work, in changes read.
+ * skips markers. `visit` returns its work, in changes read.
  */
 export async function visitChanged(
   index: TreeIndex,
@@ -60,7 +61,7 @@ export async function visitChanged(
     let work = 0
     next = undefined
     index.ascendChanged(start, end, after(), (key, entries) => {
-      if (work < SLICE_WORK) work += isSpentMarker(key, entries) ? 1 : visit(key, entries)
+      if (work < SLICE_WORK) work += isMarkerKey(key) ? 1 : visit(key, entries)
       else next = key
       return next === undefined
     })

@@ -9,8 +9,9 @@
 
 import { rangeContains, rangeEnd, rangeStart } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
+import { isMarkerKey } from '../base/marker-keys.ts'
 import type { EncodedKeyValue } from './kv.ts'
-import { isSpentMarker, type PastChange } from './newest-changes.ts'
+import type { PastChange } from './newest-changes.ts'
 import { changesOfKey, type ChangeQuery } from './past-changes.ts'
 import { isBefore, type Revision } from './revision.ts'
 import type { Store } from './store.ts'
@@ -141,8 +142,8 @@ class BackwardScan {
   /** The index decides, because the store may still have records that are compacted. */
   #changeAt(key: Key, { main, sub }: Revision): PastChange | undefined {
     const { range, compacted } = this.#query
-    const entries = rangeContains(range, key) && this.#store.index.get(key)
-    if (!entries || isSpentMarker(key, entries)) return undefined
+    const entries = rangeContains(range, key) && !isMarkerKey(key) && this.#store.index.get(key)
+    if (!entries) return undefined
     const before = { main, sub: sub + 1 }
     const [change] = changesOfKey(key, entries, { before, max: 1, compacted }, main - 1)
     return change?.sub === sub ? change : undefined

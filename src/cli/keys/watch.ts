@@ -2,6 +2,7 @@
 
 import { UsageError } from '../../base/usage-error.ts'
 import { watchWithProgress } from '../../client/library/watch-progress.ts'
+import { setbackCheck } from '../../client/watches/setback-check.ts'
 import { cancelReasonOf, watchAndResume } from '../../client/watches/watch.ts'
 import { reasonOf } from '../../base/reason.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
@@ -78,7 +79,7 @@ async function follow(
   const options = { onBreak: reportBreak, wholeBytes: flags.writeOut === 'simple' ? 0 : Infinity }
   // An interactive user asks for progress, and must see exactly those responses.
   const answers = onCreated
-    ? watchAndResume(client, [request], options)
+    ? watchAndResume(client, [request], { ...options, onBehind: setbackCheck(client, request) })
     : watchWithProgress(client, request, options)
   for await (const { response, askProgress } of answers) {
     const { created, canceled, events, header } = response

@@ -3,12 +3,10 @@
  */
 
 import { reasonOf } from '../../base/reason.ts'
-import type { WatchResponse } from '../../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../../codec/generated/mvccpb.ts'
-import { ClientError } from '../errors/client-error.ts'
 import type { AlarmClock } from '../time/alarm-clock.ts'
 import { queueOwners } from '../locks/wait-queue.ts'
-import { currentRevision } from '../watches/revision-feed.ts'
+import { historyLost } from '../watches/setback-check.ts'
 import { forwardAborts } from '../time/signals.ts'
 import { cancellationOf, cancelReasonOf, type ResumeOptions } from '../watches/watch.ts'
 import { clientErrorOf } from './failures.ts'
@@ -61,13 +59,8 @@ export function watchCalls(
         ? ((await requests.range(probe, { signal })).header?.revision ?? 0)
         : wholeNumber('after', given, 0)
     const watch = { ...range, after, prevKv: options.previous, progressNotify: true }
-    // A cluster that has gone back would stay silent until it catches up.
-    const onBehind = async (_: WatchResponse, seen: number): Promise<void> => {
-      const now = await currentRevision(client, range.key)
-      if (now < seen) throw historyLost(`the cluster is at revision ${now}, before ${seen}`)
-    }
     yield* follow(key, signal, async function* (resume) {
-      const answers = watchWithProgress(client, watch, { ...resume, onBehind, wholeBytes }, clock)
+      const answers = watchWithProgress(client, watch, { ...resume, wholeBytes }, clock)
       for await (const { response } of answers) {
         if (response.compactRevision !== 0) throw historyLost(cancelReasonOf(response))
         if (response.canceled) throw cancellationOf(response)
@@ -120,8 +113,4 @@ function changeOf(
   const shared = { revision: record.modRevision, ...(previous && { previous }) }
   if (type === Event_EventType.PUT) return { type: 'put', ...shared, ...storedKeyOf(names, record) }
   return { type: 'delete', ...shared, ...names.named(record.key) }
-}
-
-function historyLost(reason: string): ClientError {
-  return new ClientError('ERR_HISTORY_LOST', `${reason}; list the keys again, and watch from there`)
 }

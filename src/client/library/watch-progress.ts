@@ -4,6 +4,7 @@ import type { EtcdClient } from '../etcd-client.ts'
 import { MONOTONIC_CLOCK, type AlarmClock } from '../time/alarm-clock.ts'
 import { isTemporary } from '../retries/retry-policy.ts'
 import { onAbort } from '../time/signals.ts'
+import { setbackCheck } from '../watches/setback-check.ts'
 import {
   watchAndResume,
   type ResumableWatch,
@@ -19,7 +20,10 @@ const CHOSEN_WATCH_ID = 1n
 /** The id in the response to a request for progress. */
 const ALL_WATCHES = -1n
 
-/** Like `watchAndResume`, for one watch. It hides the responses to its requests for progress. */
+/**
+ * Like `watchAndResume`, for one watch. It hides the responses to its requests for progress, and
+ * throws if the cluster has gone back.
+ */
 export async function* watchWithProgress(
   client: EtcdClient,
   watch: ResumableWatch,
@@ -27,7 +31,8 @@ export async function* watchWithProgress(
   clock = MONOTONIC_CLOCK,
 ): AsyncGenerator<WatchAnswer, void> {
   const watches = [{ ...watch, watchId: CHOSEN_WATCH_ID }]
-  const answers = watchAndResume(client, watches, { ...options, trustsProgress: true })
+  const onBehind = setbackCheck(client, watch)
+  const answers = watchAndResume(client, watches, { ...options, onBehind, trustsProgress: true })
   const progress = new WatchProgress(client, clock)
   // The caller may drop the generator without ending it.
   onAbort(options.signal, () => progress.stop())
