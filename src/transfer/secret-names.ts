@@ -8,7 +8,7 @@ const ABOUT_SECRET = /(?<![a-z])(?:ttl|timeout|expiry|lifetime|length|file|path|
 
 /** A name such as `APP_KEY`, `stripe-key-live`, `REDIS_AUTH` or `salt`. */
 const LAST_WORD =
-  /[a-z\d][ _.-](?:key(?:[ _.-](?:live|prod|production|test|old|new|previous|v\d+))?|auth)$|(?<![a-z])(?:authorization|salt|pepper|app[ _.-]keys|(?:auth|otlp\w{0,9})[ _.-]headers?)$/
+  /[a-z\d][ _.-](?:key(?:[ _.-](?:live|prod|production|test|old|new|previous|v\d+))?|auth)$|(?<![a-z])(?:authorization|hmac|salt|pepper|app[ _.-]keys|(?:auth|otlp\w{0,9})[ _.-]headers?)$/
 /** These keys identify data, or are meant to be published. */
 const HARMLESS_KEY =
   /(?<![a-z])(?:cache|foreign|group|idempotency|label|lock|my|partition|primary|public|publishable|range|routing|row|shard|sort|topology|unique)[ _.-]key(?![a-z])/

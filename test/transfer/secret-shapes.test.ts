@@ -76,6 +76,7 @@ test('a last word such as "auth" or "salt" marks a secret, but a first one does 
   const secrets = ['/a/REDIS_AUTH', '/a/AUTHORIZATION', '/a/SALT', '/a/STRIPE_KEY_LIVE']
   secrets.push(
     '/a/APP_KEY_OLD',
+    '/a/webhook/hmac',
     '/a/DB_PW',
     '/a/DB_CREDS',
     '/a/APP_KEYS',
