@@ -9,16 +9,14 @@
  * schemas, quotas, exports and reverts leave it out.
  */
 
-import type { Key } from './key.ts'
-
 const INFIX = '.quorate-writing-'
 const MARKER = /\.quorate-writing-[\da-f]{1,16}$/
 
-export function markerKeyOf(key: Key, lease: bigint): Key {
+export function markerKeyOf<Key extends string>(key: Key, lease: bigint): Key {
   return `${key}${INFIX}${lease.toString(16)}` as Key
 }
 
-export function markedKeyOf(marker: Key): Key {
+export function markedKeyOf<Key extends string>(marker: Key): Key {
   return marker.replace(MARKER, '') as Key
 }
 
@@ -35,5 +33,6 @@ export function revisionBefore(
 }
 
 export function halfWrittenText(before: number): string {
-  return `an apply or a revert has stopped halfway; run it again, or revert to revision ${before}`
+  const ways = `run it again, revert to revision ${before}, or accept the keys with "apply --force"`
+  return `an apply or a revert has stopped halfway; ${ways}`
 }

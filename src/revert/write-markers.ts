@@ -41,12 +41,17 @@ export class WriteMarkers {
   readonly #onFailure: (error: unknown) => void
   readonly #folders = new Set<string>()
   readonly #lasting = new Set<Key>()
+  readonly #lastKey: Key | undefined
   #hasFailed = false
   /** Batches in flight may split at the same time, and must share one lease. */
   #covering: Promise<void> = Promise.resolve()
 
-  /** `onFailure` runs once if a marker cannot be written. Unless it throws, the write goes on. */
-  constructor(port: MarkerPort, onFailure: (error: unknown) => void) {
+  /**
+   * `onFailure` runs once if a marker cannot be written. Unless it throws, the write goes on.
+   * `lastKey` is marked from the start, so that a write of a few keys cannot pass for a repeat.
+   */
+  constructor(port: MarkerPort, onFailure: (error: unknown) => void, lastKey?: Key) {
+    this.#lastKey = lastKey
     this.#port = port
     this.#onFailure = onFailure
   }
@@ -79,8 +84,10 @@ export class WriteMarkers {
 
   async #cover(batch: readonly Key[]): Promise<void> {
     const keys = this.#folders.size < EVERY_FOLDER_MAX ? batch : batch.slice(-1)
-    const wanted = keys.filter((key) => !UNMARKED.test(key) && !this.#folders.has(folderOf(key)))
-    await this.mark([...new Map(wanted.map((key) => [folderOf(key), key])).values()])
+    const fresh = keys.filter((key) => !this.#folders.has(folderOf(key)))
+    const wanted = new Set(new Map(fresh.map((key) => [folderOf(key), key])).values())
+    if (this.#folders.size === 0 && this.#lastKey !== undefined) wanted.add(this.#lastKey)
+    await this.mark([...wanted].filter((key) => !UNMARKED.test(key)))
   }
 
   /** Marks each of these keys. */
@@ -103,6 +110,11 @@ export class WriteMarkers {
   /** Removes this write's markers, and the lasting ones of the writes that it has `completed`. */
   async finish(completed: readonly Key[] = []): Promise<void> {
     await this.#write([...new Set([...this.#lasting, ...completed])].map((key) => ({ key })))
+    await this.release()
+  }
+
+  /** Tells the readers that this writer is gone, so that they need not wait for its lease. */
+  async release(): Promise<void> {
     if (this.lease !== undefined) await this.#port.revoke(this.lease).catch(() => undefined)
   }
 

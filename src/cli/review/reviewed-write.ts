@@ -2,7 +2,7 @@
 
 import type { Key } from '../../base/key.ts'
 import { grouped, keysText } from '../../base/amounts.ts'
-import { halfWrittenText } from '../../base/marker-keys.ts'
+import { halfWrittenText, revisionBefore } from '../../base/marker-keys.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { visible } from '../../base/visible-text.ts'
 import type { KeyPages, WireRange } from '../../client/reads/key-pages.ts'
@@ -10,15 +10,16 @@ import { lacksRoom, withRoomAdvice, type BulkWriter } from '../../client/errors/
 import { isTemporary } from '../../client/retries/retry-policy.ts'
 import {
   differencesOf,
+  isWritten,
   type Difference,
   type DifferencePages,
   type States,
 } from '../../revert/differences.ts'
+import { FoundMarkers, writerEnd, type Marker } from '../../revert/found-markers.ts'
 import { KeySelection } from '../../revert/key-selection.ts'
 import { RemoteKeys } from '../../revert/remote-keys.ts'
 import { previewOf, revert, type RevertOutcome, type Preview } from '../../revert/revert.ts'
 import { RoomForecast, type RoomNeed } from '../../revert/room-forecast.ts'
-import { UnfinishedWrites, type Marker } from '../../revert/unfinished-writes.ts'
 import { ValueScreen } from '../../revert/value-screen.ts'
 import { WriteMarkers } from '../../revert/write-markers.ts'
 import { remoteCheck } from '../../revert/schema-check.ts'
@@ -35,6 +36,7 @@ import { SHOWN, Tally } from './tally.ts'
 const PROBLEMS_MAX = 1000
 export const EXIT_KEYS_LEFT = 3
 const MEMORY_STOP_NOTE = 'a member has run out of memory; waiting until writes resume'
+const HALF_WRITTEN_WARNING = 'Warning: followers take no change until you finish or undo this write'
 const UNMARKED_ERROR =
   'the server refuses the markers that make followers wait (--force skips them)'
 const UNMARKED_WARNING = 'Warning: programs that follow these keys may see a part of this write'
@@ -83,7 +85,12 @@ export interface Review extends Preview {
   readonly needs: readonly RoomNeed[]
   /** The keys that differ, if they are few. */
   readonly differing: KeySelection
-  readonly unfinished: UnfinishedWrites
+  readonly lastKey: Key | undefined
+  /** The markers of dead writes: those that this one removes, and those that stay. */
+  readonly completed: readonly Marker[]
+  readonly unfinished: readonly Marker[]
+  /** Set if the goal itself is half-written: the revision before that write. */
+  readonly beforeGoal: number | undefined
 }
 
 export interface Wording {
@@ -105,12 +112,15 @@ export interface WriteResult {
   readonly undo: readonly string[]
 }
 
+/** Waits for any other write of several transactions in the range. */
 export async function review(
-  { client }: Invocation<unknown>,
+  invocation: Invocation<unknown>,
   goal: Goal,
   shown = SHOWN,
   onPage?: (page: readonly Difference[]) => void,
+  readsAll = false,
 ): Promise<Review> {
+  const { client } = invocation
   const { range, compare = differencesOf } = goal
   const keys = new RemoteKeys(client)
   const { header, count: keyCount } = await keys.range({ ...range, countOnly: true })
@@ -121,15 +131,19 @@ export async function review(
   const problems: string[] = []
   const differing = new KeySelection(keyCount)
   const changed = new KeySelection(keyCount)
-  const unfinished = new UnfinishedWrites(goal.completes)
-  if (typeof goal.state === 'number') await keys.selectChanged(changed, range, goal.state)
+  const [wanted, found] = [new FoundMarkers(), new FoundMarkers()]
+  let lastKey: Key | undefined
+  if (typeof goal.state === 'number' && !readsAll)
+    await keys.selectChanged(changed, range, goal.state)
   else changed.drop()
   const read = stateReader(keys, range, changed.keys)
   async function* screened(pages: DifferencePages): AsyncGenerator<readonly Difference[], void> {
     for await (const page of pages) {
       for (const { key } of page) differing.add(key)
       const refusals = await screen.refusalsOf(page)
-      forecast.add(page.filter(({ key }) => !refusals.has(key)))
+      const accepted = page.filter(({ key }) => !refusals.has(key))
+      forecast.add(accepted)
+      lastKey = accepted.findLast(isWritten)?.key ?? lastKey
       for (const [key, refusal] of refusals) {
         refused.add(key, refusal.outcome)
         if ('problem' in refusal && problems.length < PROBLEMS_MAX) problems.push(refusal.problem)
@@ -139,20 +153,34 @@ export async function review(
     }
   }
   const preview = await new Progress().during((progress) => {
-    async function* counted(pages: KeyPages, isBase = false): KeyPages {
+    async function* counted(pages: KeyPages, markers: FoundMarkers): KeyPages {
       for await (const page of pages) {
-        if (isBase) unfinished.add(page)
+        markers.add(page)
         progress.add('comparing', page.length, goal.count + keyCount, 'keys')
         yield page
       }
     }
-    const states = { past: counted(read(goal.state)), base: counted(read(base), true) }
+    const states = { past: counted(read(goal.state), wanted), base: counted(read(base), found) }
     return previewOf(screened(compare(states)), shown)
   })
+  // The list of changes leaves out markers, so they show only in the counts.
+  if (changed.keys && goal.count - wanted.keyCount !== keyCount - found.keyCount)
+    return review(invocation, goal, shown, onPage, true)
+  if (found.leased !== undefined) {
+    warn('waiting for another write to these keys')
+    await writerEnd(keys, found.leased)
+    return review(invocation, goal, shown, onPage)
+  }
+  const markers = {
+    lastKey,
+    completed: found.lasting.filter((marker) => goal.completes(marker)),
+    unfinished: found.lasting.filter((marker) => !goal.completes(marker)),
+    beforeGoal: wanted.before,
+  }
   const { restore, change, delete: deleted } = preview.counts
   const total = restore + change + deleted
   const needs = forecast.finish()
-  return { ...preview, base, keyCount, total, refused, problems, needs, differing, unfinished }
+  return { ...preview, base, keyCount, total, refused, problems, needs, differing, ...markers }
 }
 
 /** Returns a function that reads a state of the range, or only of its `selected` keys. */
@@ -170,30 +198,30 @@ export function stateReader(
 }
 
 /** Warns of a lack of room, and of a folder that would stay half-written. */
-export function warnOfReview({ needs, unfinished: { beforeLeft } }: Review): void {
-  if (beforeLeft !== undefined)
-    warn(`Warning: followers reject this folder: ${halfWrittenText(beforeLeft)}`)
+export function warnOfReview({ needs, unfinished }: Review): void {
+  const before = revisionBefore(unfinished)
+  if (before !== undefined)
+    warn(`Warning: followers reject this folder: ${halfWrittenText(before)}`)
   for (const warning of needs.flatMap(roomWarnings)) warn(visible(warning))
 }
 
-export function completionLines({ unfinished }: Review): string[] {
-  return unfinished.completed.length > 0 ? ['Remove the markers of an unfinished write'] : []
+export function completionLines({ completed }: Review): string[] {
+  return completed.length > 0 ? ['Remove the markers of an unfinished write'] : []
 }
 
 /** Whether the review shows that the write cannot reach its goal. */
 export function leavesKeys({ refused, unfinished }: Review): boolean {
-  return refused.skipped > 0 || unfinished.beforeLeft !== undefined
+  return refused.skipped > 0 || unfinished.length > 0
 }
 
 export async function writeReviewed(
   { client }: Invocation<unknown>,
   goal: Goal,
-  { base, total, refused, differing, unfinished }: Review,
+  { base, total, refused, differing, lastKey, completed, unfinished }: Review,
   wording: Wording,
 ): Promise<WriteResult> {
   const { range, compare = differencesOf } = goal
-  const { completed, beforeLeft } = unfinished
-  const code = beforeLeft === undefined ? 0 : EXIT_KEYS_LEFT
+  const code = unfinished.length > 0 ? EXIT_KEYS_LEFT : 0
   if (total + completed.length === 0) return { code, revision: base, undo: [] }
   const stop = new AbortController()
   const keys = new RemoteKeys(client, stop.signal, () => warn(MEMORY_STOP_NOTE))
@@ -206,12 +234,14 @@ export async function writeReviewed(
   const tally = new Tally()
   const screen = new ValueScreen(remoteCheck(client))
   const writable = refused.skipped === 0 ? pages : withoutRefused(pages, screen, tally)
-  const markers = new WriteMarkers(keys, (error) => {
+  const onUnmarked = (error: unknown): void => {
     if (stop.signal.aborted || isTemporary(error)) throw error
     if (goal.needsMarkers) throw new Error(`${UNMARKED_ERROR}: ${reasonOf(error)}`)
     warn(`${UNMARKED_WARNING}: ${visible(reasonOf(error))}`)
-  })
-  const undo = `To undo this: ${wording.undo(start)}`
+  }
+  const markers = new WriteMarkers(keys, onUnmarked, lastKey)
+  // The state after a dead write is none to go back to.
+  const undo = `To undo this: ${wording.undo(revisionBefore(completed) ?? start)}`
   try {
     await withInterruption((interrupted) => {
       void interrupted.then(() => stop.abort(new Error('interrupted')))
@@ -224,13 +254,16 @@ export async function writeReviewed(
         return markers.during(() => revert(writable, keys, { onOutcome }, { markers }))
       })
     })
-    await markers.finish(completed)
+    await markers.finish(completed.map(({ key }) => key))
   } catch (error) {
     const isInDoubt = isTemporary(error) || stop.signal.aborted
     print(tally.leftLines())
     if (isInDoubt || tally.written > 0) print([undo])
     // An earlier write may have left the same markers.
-    else if (unfinished.isEmpty) await markers.finish().catch(() => undefined)
+    else if (completed.length + unfinished.length === 0)
+      await markers.finish().catch(() => undefined)
+    if (!isTemporary(error)) await markers.release()
+    if (markers.revisions.length > 0 && tally.written > 0) warn(HALF_WRITTEN_WARNING)
     if (isInDoubt || lacksRoom(error) || tally.written === total)
       print([`To finish: ${wording.finish}`])
     const done = `${isInDoubt ? 'at least ' : ''}${grouped(tally.written)} of ${keysText(total)}`

@@ -8,10 +8,12 @@ import { FolderCache } from '../../../src/client/settings/config-layers.ts'
 import { RemoteKeys } from '../../../src/revert/remote-keys.ts'
 import { SettingsService } from '../../../src/codec/generated/settingspb.ts'
 import { startCluster, watchConfig } from '../../../src/embed.ts'
+import { keyOf } from '../../../src/mvcc/kv.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { builtEmbed } from '../../console/built-embed.ts'
 import { open, operator } from '../../client/library/support.ts'
 import { base64, JsonClient } from '../../console/json-client.ts'
+import { k } from '../../server/support/requests.ts'
 import { deferred } from '../../support/deferred.ts'
 import { PATIENCE_MS, PATIENT_TIMEOUTS } from '../../support/patience.ts'
 import { TestBed } from '../../support/processes/test-bed.ts'
@@ -92,12 +94,20 @@ function midway(action: () => Promise<unknown>): void {
 }
 
 /** Writes only the first keys of `a`. Returns a function that ends the writer's lease. */
-async function failMidway(folder: string, file = many('new')): Promise<() => Promise<string>> {
+async function failMidway(folder: string, file = many('new')): Promise<() => Promise<unknown>> {
   midway(() => Promise.reject(new Error('killed')))
+  vi.spyOn(RemoteKeys.prototype, 'revoke').mockResolvedValue(undefined)
   expect((await quorate(apply(folder), file)).code).toBe(1)
   vi.restoreAllMocks()
   const [, lease] = LEASE.exec(await ok(`get ${folder} --prefix --keys-only`))!
-  return () => ok(`lease revoke ${lease}`)
+  return () => operator({ endpoints }).lease.leaseRevoke({ id: BigInt(`0x${lease}`) })
+}
+
+/** Resolves once a command polls the marker of another writer. */
+async function waitingForWriter(): Promise<void> {
+  const range = vi.spyOn(RemoteKeys.prototype, 'range')
+  await expect.poll(() => range.mock.lastCall?.[0].key).toContain('quorate-writing')
+  range.mockRestore()
 }
 
 async function currentRevision(): Promise<number> {
@@ -177,52 +187,54 @@ function writesAsOneState(): void {
     expect((await quorate('export /stay/app/')).text).toContain('/stay/app/ is half-written')
   })
 
-  test.each([
-    ['before', false],
-    ['after', true],
-  ])(
-    'a repeat %s the expiry also reaches a folder that it leaves as it is',
-    async (name, isLate) => {
-      const top = `/${name}/`
-      await ok(apply(top), many('old', 50))
-      const all = [await follow(top), await follow(`${top}a/`)]
-      const expire = await failMidway(top, many('new', 50))
-      if (isLate) await expire()
-      await ok(apply(top), many('new', 50))
-      if (!isLate) await expire()
-      for (const { states } of all) await expect.poll(() => states).toEqual(['old', 'new'])
-    },
-  )
+  test('a repeat waits for the writer, and reaches a folder that it leaves as it is', async () => {
+    await ok(apply('/again/'), many('old', 50))
+    const before = await currentRevision()
+    const all = [await follow('/again/'), await follow('/again/a/')]
+    const expire = await failMidway('/again/', many('new', 50))
+    const repeat = ok(apply('/again/'), many('new', 50))
+    await waitingForWriter()
+    await expire()
+    expect(await repeat).toContain(`--rev ${before}`)
+    for (const { states } of all) await expect.poll(() => states).toEqual(['old', 'new'])
+  })
 
   test('only a repeat, an undo or --force ends a dead write', async () => {
-    await ok(apply('/end/'), many('old', 3000))
+    const flat = (value: string, count: number) => JSON.stringify(JSON.parse(many(value, count)).a)
+    await ok(apply('/end/'), flat('old', 9000))
     const markers = async () =>
-      (await ok('get /end/ --prefix --keys-only')).match(/quorate-writing/g)?.length ?? 0
-    const revert = (revision: number) => quorate(`revert /end/ --prefix --rev ${revision} --yes`)
-    const die = async () => (await failMidway('/end/', many('new', 50)))()
+      (await ok('get /end/ --prefix --keys-only')).match(/\w+(?=\.quorate-writing)/g) ?? []
+    const revert = (words: string) => quorate(`revert --prefix --yes ${words}`)
+    const die = async () => (await failMidway('/end/', flat('new', 200)))()
     const before = await currentRevision()
     await die()
     const left = { code: 3, text: expect.stringContaining(`revert to revision ${before}`) }
-    expect(await quorate(apply('/end/'), '{"other": 1}')).toEqual(left)
+    const [first] = await markers()
     expect(await quorate(apply('/end/', '--dry-run'), '{"other": 1}')).toEqual(left)
-    await revert((await currentRevision()) - 1)
-    expect(await markers()).toBe(3)
-    expect((await revert(before)).code).toBe(0)
-    expect(await markers()).toBe(0)
+    expect(await quorate(apply('/end/'), `{"${first}": 1}`)).toEqual(left)
+    const halfway = await currentRevision()
+    expect((await revert(`/end/ --rev ${before}`)).code).toBe(0)
+    expect(await markers()).toEqual([])
+    expect(await revert(`/end/ --rev ${halfway}`)).toEqual({
+      code: 1,
+      text: expect.stringContaining(`go back to revision ${before}, or add --force`),
+    })
+    expect((await revert(`/end/ --rev ${halfway} --force`)).code).toBe(0)
+    await ok(apply('/end/'), flat('old', 200))
     await die()
+    const dump = await ok('get /end/ --prefix -w json')
+    const copy = 'apply /end2/ - --format json --from-prefix /end/ --yes'
+    expect((await quorate(copy, dump)).text).toContain('the source is half-written')
     await ok(apply('/end/', '--force'), '{"other": 1}')
-    expect(await markers()).toBe(0)
+    expect(await markers()).toEqual([])
   })
 
   test('export and --from-prefix wait for a write, and refuse a dead one until a repair', async () => {
     await ok(apply('/from/'), many('old'))
-    await failMidway('/from/')
-    const range = vi.spyOn(RemoteKeys.prototype, 'range')
-    onTestFinished(() => range.mockRestore())
+    const expire = await failMidway('/from/')
     const copying = quorate('apply /into/ --from-prefix /from/ --yes')
-    await expect.poll(() => range.mock.lastCall?.[0].key).toContain('quorate-writing')
-    const lease = BigInt(`0x${range.mock.lastCall![0].key!.split('-').at(-1)}`)
-    await operator({ endpoints }).lease.leaseRevoke({ id: lease })
+    await waitingForWriter()
+    await expire()
     expect(await copying).toMatchObject({ code: 1, text: expect.stringContaining('half-written') })
     await ok(apply('/from/'), many('new'))
     expect(await ok('export /from/')).toContain('k1: new')
@@ -313,7 +325,11 @@ describe('one member', () => {
     const flat = (value: string) => JSON.stringify(JSON.parse(many(value, 300)).a)
     await ok(apply('/late/'), flat('old'))
     const { states } = await follow('/late/')
-    midway(async () => ok(`lease revoke ${LEASE.exec(await ok('get /late/ --prefix'))![1]}`))
+    const { kv, lease } = operator({ endpoints })
+    midway(async () => {
+      const { kvs } = await kv.range({ key: k('/late/'), rangeEnd: k('/late0') })
+      await lease.leaseRevoke({ id: BigInt(`0x${LEASE.exec(kvs.map(keyOf).join())![1]}`) })
+    })
     await ok(apply('/late/'), flat('new'))
     await expect.poll(() => states).toEqual(['old', 'new'])
   })

@@ -36,6 +36,7 @@ interface RevertFlags extends PastFlags, DiffFlags, MessageFlags {
   readonly prefix?: boolean
   readonly dryRun?: boolean
   readonly yes?: boolean
+  readonly force?: boolean
 }
 
 type RevertInvocation = Invocation<readonly [key: string], RevertFlags>
@@ -49,9 +50,14 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
     const past = await pastOf(client, range, flags)
     const neededRevision = flags.from === undefined ? past.revision : undefined
     const writesQuotas = flags.prefix === true && QUOTA_PREFIX.startsWith(args[0])
-    const completes: Goal['completes'] = (marker) => marker.createRevision > (neededRevision ?? 0)
+    const completes: Goal['completes'] = (marker) =>
+      flags.force === true || marker.createRevision > (neededRevision ?? 0)
     const goal = { ...past, range, neededRevision, writesQuotas, completes }
     const reviewed = await review(invocation, goal)
+    if (reviewed.beforeGoal !== undefined && !flags.force) {
+      const advice = `go back to revision ${reviewed.beforeGoal}, or add --force`
+      throw new Error(`these keys are half-written at revision ${past.revision}; ${advice}`)
+    }
     print(reviewLines(invocation, past, reviewed))
     const { total, refused, problems } = reviewed
     if (total > 0 && flags.from === undefined)
@@ -107,6 +113,7 @@ function commandLine(
   return revertLine(invocation, args[0], [
     ...(flags.prefix ? ['--prefix'] : []),
     ...['--rev', String(revision)],
+    ...(flags.force ? ['--force'] : []),
     ...(from === undefined ? [] : ['--from', from]),
     ...(from && flags.history !== undefined ? ['--history', String(flags.history)] : []),
     ...(from && flags.clusterId ? ['--cluster-id', flags.clusterId] : []),

@@ -73,8 +73,8 @@ const UNWRITTEN = { createRevision: 0, modRevision: 0, version: 0, lease: 0n }
 export async function diffFolder(invocation: FileInvocation): Promise<number> {
   const goal = await goalOf(invocation, true)
   const reviewed = await reviewFolder(invocation, goal, Infinity)
-  const { total, blocked, unfinished } = reviewed
-  const code = total + blocked.size + goal.source.doubtful === 0 && unfinished.isEmpty ? 0 : 1
+  const markers = reviewed.completed.length + reviewed.unfinished.length
+  const code = reviewed.total + reviewed.blocked.size + goal.source.doubtful + markers > 0 ? 1 : 0
   // A reader that stops early, as `| head` does, must not make the two look equal.
   if (code !== 0) process.stdout.prependOnceListener('error', () => process.exit(code))
   printReview(invocation, reviewed)
@@ -99,6 +99,9 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
   }
   const reviewed = await reviewFolder(invocation, goal)
   const { counts, keyCount, total, refused } = reviewed
+  if (reviewed.beforeGoal !== undefined && !flags.force) {
+    throw new Error('nothing was changed: the source is half-written; to accept it, add --force')
+  }
   printReview(invocation, reviewed)
   checkSchemas(reviewed)
   await checkFolderSchemas(invocation, goal, reviewed)

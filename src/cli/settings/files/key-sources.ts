@@ -3,13 +3,12 @@
  */
 
 import { existsSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { keysText } from '../../../base/amounts.ts'
-import { halfWrittenText, isMarkerKey, revisionBefore } from '../../../base/marker-keys.ts'
+import { halfWrittenText, isMarkerKey } from '../../../base/marker-keys.ts'
 import { isMarkKey, liveStateText } from '../../../base/mark-keys.ts'
 import { UsageError } from '../../../base/usage-error.ts'
 import type { EtcdClient } from '../../../client/etcd-client.ts'
-import type { KeyValue } from '../../../codec/generated/mvccpb.ts'
+import { FoundMarkers, writerEnd } from '../../../revert/found-markers.ts'
 import { RemoteKeys } from '../../../revert/remote-keys.ts'
 import type { Bytes } from '../../../transfer/byte-text.ts'
 import { FileError, FileKeys, type FileReadOptions } from '../../../transfer/file-keys.ts'
@@ -32,8 +31,6 @@ export interface KeySourceFlags extends Pick<FileReadOptions, 'lockKeys'> {
   readonly fromPrefix?: string
   readonly profile?: readonly string[]
 }
-
-const POLL_MS = 200
 
 /** Adds the final slash, so that `/config/shop` never reaches `/config/shop2`. */
 export function folderOf(prefix: string): string {
@@ -60,14 +57,14 @@ export async function readFolders(
     limitHeapGrowth({ keys: count })
     const prefix = keyOfText(folder)
     const keys = new FileKeys()
-    const markers: KeyValue[] = []
+    const markers = new FoundMarkers()
     await new Progress().during(async (progress) => {
       for await (const page of remote.pages(range, revision)) {
         progress.add('reading', page.length, count, 'keys')
-        for (const record of page) {
-          const { key, value, lease } = record
-          if (isMarkerKey(key)) markers.push(record)
-          else if (lease !== 0n || isMarkKey(key)) leased++
+        markers.add(page)
+        for (const { key, value, lease } of page) {
+          if (isMarkerKey(key)) continue
+          if (lease !== 0n || isMarkKey(key)) leased++
           else {
             const text = Buffer.from(value).toString('latin1') as Bytes
             keys.add(key.slice(prefix.length) as Bytes, text)
@@ -75,13 +72,12 @@ export async function readFolders(
         }
       }
     })
-    const marker = markers.find(({ lease }) => lease !== 0n)?.key
-    if (marker !== undefined) {
+    if (markers.leased !== undefined) {
       warn(`waiting for a write to ${keyText(prefix)}`)
-      while ((await remote.range({ key: marker, countOnly: true })).count > 0) await sleep(POLL_MS)
+      await writerEnd(remote, markers.leased)
       return readFolders(client, folders, onEmpty)
     }
-    const before = revisionBefore(markers)
+    const { before } = markers
     if (before !== undefined)
       throw new Error(`${keyText(prefix)} is half-written: ${halfWrittenText(before)}`)
     if (count === 0) onEmpty(folder)

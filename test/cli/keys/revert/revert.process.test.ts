@@ -298,7 +298,7 @@ test('says how far it got when it is interrupted, and how to finish', async () =
   interruptFirstTxn()
   const line = `revert /f/ --prefix --rev ${past}`
   const { code, output } = await scene.run(`${line} --yes`)
-  // The folder's two markers stay.
+  // The lasting markers of the first batch and of the last key stay.
   const count = ((await scene.count()) - 2).toLocaleString('en-US')
   expect(output).toContain(`To finish: quorate ${line} --endpoints ${scene.endpoints}\n`)
   expect(output).toContain(`stopped after reverting at least ${count} of 2,000 keys: interrupted`)
