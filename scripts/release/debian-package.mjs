@@ -8,8 +8,7 @@ import { ROOT } from '../setup.mjs'
 import { copy, write } from './program-folder.mjs'
 import { MANIFEST, output } from './tools.mjs'
 
-/** A change to one of these makes dpkg stop and ask every user who has edited that file. */
-const SETTINGS = 'etc/quorate/quorate.env'
+/** A change to this file makes dpkg stop and ask every user who has edited it. */
 const SECRETS = 'etc/quorate/recovery.env'
 const DOCS = 'usr/share/doc/quorate'
 const SCRIPTS = ['postinst', 'prerm', 'postrm']
@@ -34,7 +33,7 @@ const COMPRESSED = {
   'CHANGELOG.md': `${DOCS}/NEWS.gz`,
 }
 const FROM_DEPLOY = {
-  'quorate.env': SETTINGS,
+  'quorate.env': 'usr/share/quorate/quorate.env',
   'recovery.env': SECRETS,
   copyright: `${DOCS}/copyright`,
   'lintian-overrides': 'usr/share/lintian/overrides/quorate',
@@ -58,7 +57,7 @@ export function buildDebianPackage(folder, root, out, { node, maintainer, time, 
   symlinkSync('../lib/quorate/bin/quorate', join(root, 'usr/bin/quorate'))
 
   const contents = new Map(files.map((path) => [path, readFileSync(join(root, path))]))
-  write(join(root, 'DEBIAN/conffiles'), `/${SETTINGS}\n/${SECRETS}\n`)
+  write(join(root, 'DEBIAN/conffiles'), `/${SECRETS}\n`)
   write(join(root, 'DEBIAN/md5sums'), checksumsOf(contents))
   write(join(root, 'DEBIAN/control'), controlOf(contents, node, maintainer))
   const args = ['--root-owner-group', quick ? '-Znone' : '-Zxz', '--build', root, out]

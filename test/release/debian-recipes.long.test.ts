@@ -46,9 +46,7 @@ function isBackedUp(key: string): string {
   return `sudo -u quorate quorate get ${key} --from /var/backups/quorate | grep ${key}`
 }
 
-/**
- * The settings are edited, so an upgrade would ask, and fail, if the package had changed them too.
- */
+/** The settings are edited, so an upgrade would ask, and fail, if it brought new ones. */
 async function installed(release?: ReleaseName, before = ''): Promise<Machine> {
   const site = await Site.open({ ...folders, ...(release && { old: await oldPackage(release) }) })
   onTestFinished(() => site.close())
@@ -86,6 +84,7 @@ describe.skipIf(isMissing(...SITE_NEEDS))(suiteName('the Debian package', ...SIT
     const machine = await installed()
     await expectServiceUser(machine)
     expect(await machine.run('stat -c "%U %a" /etc/quorate/recovery.env')).toBe('root 600\n')
+    expect(await machine.run(`cat ${SETTINGS}`)).toContain('\nETCD_AUTO_COMPACTION_MODE=space\n')
 
     await machine.run(recipe('A separate disk'))
     expect(await machine.run(`sudo ls /mnt/ssd/quorate; ${COLOR}`)).toBe('member\nblue\n')
