@@ -26,6 +26,8 @@ export interface RevertRequest {
   readonly lease?: string | undefined
   /** With `entries`: a later step has more of them. */
   readonly hasMore?: boolean
+  /** With `entries`: the last key of all steps. */
+  readonly lastKey?: string
 }
 
 /**

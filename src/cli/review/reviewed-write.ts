@@ -15,7 +15,7 @@ import {
   type DifferencePages,
   type States,
 } from '../../revert/differences.ts'
-import { FoundMarkers, writerEnd, type Marker } from '../../revert/found-markers.ts'
+import { FoundMarkers, wasComplete, writerEnd, type Marker } from '../../revert/found-markers.ts'
 import { KeySelection } from '../../revert/key-selection.ts'
 import { RemoteKeys } from '../../revert/remote-keys.ts'
 import { previewOf, revert, type RevertOutcome, type Preview } from '../../revert/revert.ts'
@@ -67,6 +67,8 @@ export interface Goal extends BulkWriter {
   readonly onWritten?: (key: Key) => void
   /** Stops if the server refuses a marker. A revert never does: it must work in an emergency. */
   readonly needsMarkers?: boolean
+  /** Set it to find all markers, also where few keys have changed. */
+  readonly readsAll?: boolean | undefined
   /** Whether this write repeats or undoes the one that has left a marker. */
   readonly completes: (marker: Marker) => boolean
 }
@@ -118,7 +120,6 @@ export async function review(
   goal: Goal,
   shown = SHOWN,
   onPage?: (page: readonly Difference[]) => void,
-  readsAll = false,
 ): Promise<Review> {
   const { client } = invocation
   const { range, compare = differencesOf } = goal
@@ -133,7 +134,7 @@ export async function review(
   const changed = new KeySelection(keyCount)
   const [wanted, found] = [new FoundMarkers(), new FoundMarkers()]
   let lastKey: Key | undefined
-  if (typeof goal.state === 'number' && !readsAll)
+  if (typeof goal.state === 'number' && !goal.readsAll)
     await keys.selectChanged(changed, range, goal.state)
   else changed.drop()
   const read = stateReader(keys, range, changed.keys)
@@ -165,17 +166,22 @@ export async function review(
   })
   // The list of changes leaves out markers, so they show only in the counts.
   if (changed.keys && goal.count - wanted.keyCount !== keyCount - found.keyCount)
-    return review(invocation, goal, shown, onPage, true)
+    return review(invocation, { ...goal, readsAll: true }, shown, onPage)
   if (found.leased !== undefined) {
     warn('waiting for another write to these keys')
     await writerEnd(keys, found.leased)
     return review(invocation, goal, shown, onPage)
   }
+  const { state } = goal
+  // The markers of a write outlast its last revision, which is the one that `history` shows.
+  const gone = wanted.lasting.find(({ key }) => !found.lasting.some((one) => one.key === key))
+  const isWhole =
+    gone && typeof state === 'number' && (await wasComplete(client, range, state, gone.key))
   const markers = {
     lastKey,
     completed: found.lasting.filter((marker) => goal.completes(marker)),
     unfinished: found.lasting.filter((marker) => !goal.completes(marker)),
-    beforeGoal: wanted.before,
+    beforeGoal: isWhole ? undefined : wanted.before,
   }
   const { restore, change, delete: deleted } = preview.counts
   const total = restore + change + deleted

@@ -8,7 +8,7 @@ import { FolderCache } from '../../../src/client/settings/config-layers.ts'
 import { RemoteKeys } from '../../../src/revert/remote-keys.ts'
 import { SettingsService } from '../../../src/codec/generated/settingspb.ts'
 import { startCluster, watchConfig } from '../../../src/embed.ts'
-import { keyOf } from '../../../src/mvcc/kv.ts'
+import { decodeKeyValue, keyOf } from '../../../src/mvcc/kv.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { builtEmbed } from '../../console/built-embed.ts'
 import { open, operator } from '../../client/library/support.ts'
@@ -187,6 +187,22 @@ function writesAsOneState(): void {
     expect((await quorate('export /stay/app/')).text).toContain('/stay/app/ is half-written')
   })
 
+  test('a revert accepts the last revision of a finished write, but not the one before', async () => {
+    await ok(apply('/last/'), many('old'))
+    const { kvs } = await operator({ endpoints }).kv.range({
+      key: k('/last/'),
+      rangeEnd: k('/last0'),
+    })
+    const last = Math.max(...kvs.map((one) => decodeKeyValue(one).modRevision))
+    await ok('put /last/a/k0 new')
+    const revert = (revision: number) => quorate(`revert /last/ --prefix --yes --rev ${revision}`)
+    expect((await revert(last - 1)).text).toContain('half-written')
+    expect(await revert(last)).toEqual({
+      code: 0,
+      text: expect.stringContaining('Reverted 1 key.'),
+    })
+  })
+
   test('a repeat waits for the writer, and reaches a folder that it leaves as it is', async () => {
     await ok(apply('/again/'), many('old', 50))
     const before = await currentRevision()
@@ -226,6 +242,10 @@ function writesAsOneState(): void {
     const copy = 'apply /end2/ - --format json --from-prefix /end/ --yes'
     expect((await quorate(copy, dump)).text).toContain('the source is half-written')
     await ok(apply('/end/', '--force'), '{"other": 1}')
+    expect(await markers()).toEqual([])
+    await ok(apply('/end/'), flat('old', 200))
+    await die()
+    await revert(`/end/ --rev ${await currentRevision()} --force`)
     expect(await markers()).toEqual([])
   })
 
@@ -391,14 +411,19 @@ describe('one member', () => {
       const isHalfWritten = async () => (await quorate(`export ${top}`)).code === 1
       await ok(apply(top), '{"a": "old", "b": "old"}')
       const since = await currentRevision()
-      const { lease, revisions } = await step(top, { ...entry(`${top}a`), hasMore: true })
+      const { lease, revisions } = await step(top, {
+        ...entry(`${top}a`),
+        lastKey: base64(`${top}b`),
+        hasMore: true,
+      })
       await ok(`lease revoke ${BigInt(lease).toString(16)}`)
       await step(top, entry(`${top}other`))
       await step(top, { revisions: [since] })
+      if (way === 'repeats') await step(top, entry(`${top}a`))
       expect(await isHalfWritten()).toBe(true)
       const requests = {
         continues: { ...entry(`${top}b`), lease, since },
-        repeats: entry(`${top}a`),
+        repeats: entry(`${top}b`),
         undoes: { revisions },
         reverts: { to: since },
       }

@@ -52,7 +52,7 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
     const writesQuotas = flags.prefix === true && QUOTA_PREFIX.startsWith(args[0])
     const completes: Goal['completes'] = (marker) =>
       flags.force === true || marker.createRevision > (neededRevision ?? 0)
-    const goal = { ...past, range, neededRevision, writesQuotas, completes }
+    const goal = { ...past, range, neededRevision, writesQuotas, completes, readsAll: flags.force }
     const reviewed = await review(invocation, goal)
     if (reviewed.beforeGoal !== undefined && !flags.force) {
       const advice = `go back to revision ${reviewed.beforeGoal}, or add --force`

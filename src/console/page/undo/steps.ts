@@ -95,7 +95,8 @@ async function askStep<Response extends { readonly next: string | null }>(
   const start = target.entries.findIndex(({ key }) => key >= after)
   const entries = entriesFrom(target.entries, start)
   const next = target.entries[start + entries.length]
-  const step = await send({ ...request, entries, hasMore: next !== undefined })
+  const lastKey = toBase64(target.entries.at(-1)?.key ?? after)
+  const step = await send({ ...request, entries, lastKey, hasMore: next !== undefined })
   return { ...step, next: step.next ?? (next ? toBase64(next.key) : null) }
 }
 

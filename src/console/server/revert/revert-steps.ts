@@ -126,7 +126,9 @@ export async function revertStep(
   const denied = new Set(open.filter((difference) => isDenied(ports, difference, call)))
   const allowed = open.filter((difference) => !denied.has(difference))
   const writes = new LocalWrites(ports, call)
-  const markers = await markersOf(writes, request.lease('lease'))
+  const lastKey = request.key('lastKey')
+  const markedKey = lastKey !== '' && mayDelete(ports, lastKey, call) ? lastKey : undefined
+  const markers = await markersOf(writes, request.lease('lease'), markedKey)
   const hasMore = step.next !== undefined || request.flag('hasMore')
   const keys: Record<RevertOutcome, Key[]> = {
     reverted: [],

@@ -16,8 +16,9 @@ const LASTING = markerKeyOf(EMPTY_KEY, 0n)
 export async function markersOf(
   writes: LocalWrites,
   lease: bigint | undefined,
+  lastKey: Key | undefined,
 ): Promise<WriteMarkers> {
-  const markers = new WriteMarkers(writes, () => undefined)
+  const markers = new WriteMarkers(writes, () => undefined, lastKey)
   if (lease === undefined) return markers
   const keys = await writes.keysOf(lease)
   if (keys.length === 0 || !keys.every(isMarkerKey)) return markers
