@@ -47,7 +47,7 @@ export interface MemberView {
   readonly clusterId: string
   readonly applier: AppliedState
   readonly state: Pick<StateStore, 'diskBytes' | 'bytesInUse'>
-  readonly raftNode: Pick<RaftNode, 'status' | 'leader' | 'isInstalling'>
+  readonly raftNode: Pick<RaftNode, 'memberId' | 'status' | 'leader' | 'isInstalling'>
   readonly readIndex: Pick<ReadIndex, 'wait'>
   readonly backlog: Pick<StateBacklog, 'isBehind'>
   readonly commitWatch: Pick<CommitWatch, 'isStalled'>

@@ -59,9 +59,17 @@ export class DnsResponder {
   readonly #answers: ZoneAnswers
   readonly #zones: readonly string[]
   readonly #forwarder: Forwarder | undefined
+  readonly #hasData: () => boolean
   readonly #cached = { udp: new AnswerCache(), tcp: new AnswerCache() }
 
-  constructor(answers: ZoneAnswers, zones: readonly string[], forwarder?: Forwarder) {
+  /** Until `hasData`, a question in a zone fails, because a resolver takes NXDOMAIN as final. */
+  constructor(
+    answers: ZoneAnswers,
+    zones: readonly string[],
+    forwarder?: Forwarder,
+    hasData = () => true,
+  ) {
+    this.#hasData = hasData
     this.#answers = answers
     this.#zones = zones
     this.#forwarder = forwarder
@@ -75,7 +83,7 @@ export class DnsResponder {
     const cached = turns.next(bytes)
     if (cached !== undefined) return cached
     const answer = this.#answer(bytes, transport, turns)
-    if (Buffer.isBuffer(answer)) cache.add(turns, answer)
+    if (Buffer.isBuffer(answer) && this.#hasData()) cache.add(turns, answer)
     return answer
   }
 
@@ -96,6 +104,7 @@ export class DnsResponder {
       }
       return forwarder.ask(bytes, transport)
     }
+    if (!this.#hasData()) return reply.error(RCODE.failure)
     // The DNSSEC OK bit identifies a caching resolver, whose answers are limited by `cacheable`.
     // Ordinary programs do not set it, and get every instance.
     const isResolver = edns?.flag_do === true

@@ -32,7 +32,10 @@ export class DnsSockets {
     const forwarder = resolvers.length > 0 ? new Forwarder(resolvers, logger) : undefined
     const zones = dnsZones.flatMap((zone) => readHostName(zone) ?? readName(zone) ?? [])
     const directory = new ServiceDirectory(directoryState(member), zones, datacenter, logger)
-    const responder = new DnsResponder(new ZoneAnswers(directory), zones, forwarder)
+    // A member applies its own client URLs after everything that the cluster had when it joined.
+    const hasData = (): boolean =>
+      member.applier.membership.get(member.raftNode.memberId)?.clientUrls[0] !== undefined
+    const responder = new DnsResponder(new ZoneAnswers(directory), zones, forwarder, hasData)
     const counts = new DnsCounts()
     counts.register(member.metrics.registry)
     const { clock } = member

@@ -3,6 +3,7 @@
 import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
+import { rmSync } from 'node:fs'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { freePort } from '../../support/processes/free-port.ts'
 import { GrpcClient } from '../../support/clients/grpc-client.ts'
@@ -83,15 +84,32 @@ test('a wildcard listener does not share its UDP port with another server', asyn
   expect(child.output).toContain(`cannot listen on 0.0.0.0:${port}: address already in use`)
 })
 
-test('a member answers alone, without a leader', async (test) => {
+test('a member answers without a leader, but not before it has the data', async (test) => {
   const port = await freePort()
   const cluster = await bed.startCluster({
     test,
     commandOf: (name, command) =>
-      name === 'm1' ? [...command, `--listen-dns-urls=dns://127.0.0.1:${port}`] : command,
+      name === 'm1'
+        ? [...command, `--listen-dns-urls=dns://127.0.0.1:${port}`, '--rejoin-after-loss']
+        : command,
   })
   const [left, ...others] = cluster.members
   await putEntry(left!.client, 'local/skydns/db', { host: '10.0.0.1' })
+  for (let i = 0; i < 20; i++)
+    await left!.ok('KV.Put', { key: Buffer.from('ballast'), value: Buffer.alloc(1_000_000) })
+  await left!.kill9()
+  rmSync(left!.dataDirectory, { recursive: true })
+  left!.relaunch()
+  const resolver = new Resolver({ timeout: 100, tries: 1 })
+  resolver.setServers([`127.0.0.1:${port}`])
+  const seen = new Set<unknown>()
+  await expect
+    .poll(async () =>
+      seen.add(await resolver.resolve4('db.skydns.local').then(String, (error) => error.code)),
+    )
+    .toContain('10.0.0.1')
+  expect(seen).not.toContain('ENOTFOUND')
+  await left!.waitForOutput(/ready to serve client requests/)
   await Promise.all(others.map((member) => member.kill9()))
   expect(await resolverAt(port).resolve4('db.skydns.local')).toEqual(['10.0.0.1'])
 })
