@@ -5,6 +5,7 @@
 
 import { prefixRange, type KeyRange } from '../../../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../../../base/key.ts'
+import type { Interval } from '../../../base/key-set.ts'
 import { reasonOf } from '../../../base/reason.ts'
 import { MEMORY_STOP_CAUSE } from '../../../client/retries/memory-stop-errors.ts'
 import { areMemoryStops } from '../../../client/errors/memory-stop.ts'
@@ -39,7 +40,6 @@ import {
   readEntries,
   readStep,
   targetOf,
-  type Interval,
   type RevertRevisions,
   type Step,
 } from './stored-differences.ts'

@@ -1,13 +1,14 @@
 /** Carries the markers of a write from one step to the next. See `marker-keys.ts`. */
 
 import { EMPTY_KEY, type Key } from '../../../base/key.ts'
+import type { Interval } from '../../../base/key-set.ts'
 import { isMarkerKey, markerKeyOf } from '../../../base/marker-keys.ts'
 import { WriteMarkers } from '../../../revert/write-markers.ts'
 import { isLive, isLiveAt, newestMain } from '../../../mvcc/key-index.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import type { Yield } from '../../../server/reads/sliced-reads.ts'
 import type { LocalWrites } from './local-writes.ts'
-import type { Interval, RevertRevisions } from './stored-differences.ts'
+import type { RevertRevisions } from './stored-differences.ts'
 
 const SLICE_KEYS = 2000
 const LASTING = markerKeyOf(EMPTY_KEY, 0n)

@@ -4,6 +4,7 @@
  */
 
 import type { Key } from '../../../base/key.ts'
+import type { Interval } from '../../../base/key-set.ts'
 import { differenceOf, type Difference } from '../../../revert/differences.ts'
 import { countUpTo, entryAt, versionAt, type KeyIndex } from '../../../mvcc/key-index.ts'
 import { decodeKeyValue, type KeyValue } from '../../../mvcc/kv.ts'
@@ -17,12 +18,6 @@ import type { ResponseRoom } from '../response-room.ts'
 const STEP_BYTES = 4 * 1024 * 1024
 const SLICE_KEYS = 100
 const SLICE_BYTES = 256 * 1024
-
-/** Keys from `start` up to `end`, which is undefined for no upper bound. */
-export interface Interval {
-  readonly start: Key
-  readonly end: Key | undefined
-}
 
 export interface RevertRevisions {
   /** The oldest and the newest revision that the request names. */
