@@ -27,7 +27,10 @@ describeInKubernetes('an installation', RELEASES, (namespaceFor) => {
     const chart = join(shop.plane.folder, `chart-${tag}`)
     cpSync(CHART, chart, { recursive: true })
     cpSync(join(old, 'values.yaml'), join(chart, 'values.yaml'))
-    expect(render({}, { isUpgrade: true, chart })).toEqual(render({}, { isUpgrade: true }))
+    // Only their compaction differs.
+    const settings = { ETCD_AUTO_COMPACTION_MODE: 'periodic', ETCD_AUTO_COMPACTION_RETENTION: '1h' }
+    const upgraded = render({ settings }, { isUpgrade: true })
+    expect(render({ settings }, { isUpgrade: true, chart })).toEqual(upgraded)
     await shop.upgrade({})
     await shop.rolledOut()
     expect(await idOf(shop)).toBe(id)

@@ -23,7 +23,7 @@ const IMAGES = join(CACHE, 'images')
 const KEPT_MS = 24 * 60 * 60 * 1000
 const DOCKERFILE = 'deploy/docker/Dockerfile'
 const PROGRAMS =
-  'sh env install chown ln rm mv readlink sleep touch grep stat setpriv printenv'.split(' ')
+  'sh env install chown ln rm mv readlink sleep touch grep stat setpriv printenv cat'.split(' ')
 /** Native modules still ask for these parts of glibc. */
 const LIBRARIES = ['libpthread.so.0', 'libdl.so.2', 'librt.so.1']
 

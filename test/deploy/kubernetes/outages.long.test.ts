@@ -140,7 +140,11 @@ describeInKubernetes('the chart in an outage', [], (namespaceFor) => {
     await backupOf(shop, 2)
     await undo(shop, new Date())
     // The restored cluster owns the repository once it has saved to it.
-    await backupOf(shop, 1_000_000_002)
+    await shop.rolledOut()
+    const read = await untilEventually('a read', () =>
+      shop.quorate(FIRST, 'get', 'color', '-w', 'json'),
+    )
+    await backupOf(shop, JSON.parse(read).header.revision)
     const revert = 'rm -r $ETCD_DATA_DIR && mv $ETCD_DATA_DIR.old $ETCD_DATA_DIR'
     await inMaintenance(shop, () => shop.exec(FIRST, 'sh', '-c', revert))
 
