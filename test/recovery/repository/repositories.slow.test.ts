@@ -452,7 +452,7 @@ test.concurrent.for(['an empty folder', 'a copy'])(
 test.concurrent('a write without --backup-to outdates the repository, but a start does not', async (test) => {
   const [member, repository] = await startProduction(test)
   const flags = flagsOf(member, 'production', repository)
-  const isMarked = (): boolean => readdirSync(repository).join().includes('.moved')
+  const isMarked = (): boolean => readdirSync(repository).some((name) => name.endsWith('.moved'))
   await member.terminate()
   member.launch(flags.slice(0, flags.indexOf('--backup-to')))
   await readyToServe(member)
