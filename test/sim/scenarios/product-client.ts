@@ -50,7 +50,7 @@ export class ProductClient extends EtcdClient {
     return onlyAnswer(call.answers())
   }
 
-  override open(path: string, timeoutMs?: number): Promise<OutgoingCall> {
+  override open(path: string, timeoutMs?: number, metadata = {}): Promise<OutgoingCall> {
     if (this.isKilled) return new Promise(() => undefined)
     const { world, plan } = this.#env
     const draws = this.#draws
@@ -60,7 +60,7 @@ export class ProductClient extends EtcdClient {
     const delayMs = (): number =>
       draws.exponential(mayDelay && draws.chance(DELAYED) ? TIMEOUT_MS : LATENCY_MS)
     const route = { member: this.#member, thereMs: delayMs(), backMs: delayMs() }
-    const call = new SimCall(world, route, path, timeoutMs, (error) => {
+    const call = new SimCall(world, route, { path, timeoutMs, metadata }, (error) => {
       if (isMemberFailure(error)) this.#member = undefined
     })
     return Promise.resolve(call as unknown as OutgoingCall)
@@ -71,6 +71,12 @@ interface Route {
   readonly member: SimMember
   readonly thereMs: number
   readonly backMs: number
+}
+
+interface CallHead {
+  readonly path: string
+  readonly timeoutMs: number | undefined
+  readonly metadata: Readonly<Record<string, string>>
 }
 
 const METHODS = new WeakMap<TestServer, ReadonlyMap<string, Method>>()
@@ -100,8 +106,7 @@ class SimCall implements Pick<OutgoingCall, 'send' | 'end' | 'expire' | 'renewLo
   constructor(
     world: World,
     route: Route,
-    path: string,
-    timeoutMs: number | undefined,
+    { path, timeoutMs, metadata }: CallHead,
     onFailure: (error: CallError) => void,
   ) {
     this.#world = world
@@ -109,7 +114,10 @@ class SimCall implements Pick<OutgoingCall, 'send' | 'end' | 'expire' | 'renewLo
     this.#path = path
     this.#timeoutMs = timeoutMs
     this.#onFailure = onFailure
-    this.#caller = new Caller(timeoutMs === undefined ? { hasleader: 'true' } : {})
+    this.#caller = new Caller({
+      ...metadata,
+      ...(timeoutMs === undefined && { hasleader: 'true' }),
+    })
   }
 
   send(request: Uint8Array): void {
