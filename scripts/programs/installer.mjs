@@ -130,7 +130,8 @@ function unpackFromDebian(folder, { name, programs }) {
 /** Lists the packages of shared libraries that apt would install with this one. */
 function missingLibraries(name) {
   const query = ['--simulate', 'install', '--no-install-recommends', name]
-  const { stdout } = spawnSync('apt-get', query, { encoding: 'utf8' })
+  const { status, stdout, stderr } = spawnSync('apt-get', query, { encoding: 'utf8' })
+  if (status !== 0) throw new Error(`cannot list the libraries of ${name}: ${stderr.trim()}`)
   return stdout.match(/(?<=^Inst )(lib(?!js-)\S+|\S+-libs)(?= )/gm) ?? []
 }
 
