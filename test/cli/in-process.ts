@@ -3,6 +3,7 @@
 import { Readable } from 'node:stream'
 import { vi } from 'vitest'
 import { runCommand } from '../../src/cli/commands.ts'
+import { handleOutputErrors } from '../../src/cli/process/output-errors.ts'
 
 export interface Ended {
   readonly code: number | undefined
@@ -17,6 +18,9 @@ export async function runInProcess(
 ): Promise<Ended> {
   const stdout: Buffer[] = []
   const stderr: Buffer[] = []
+  // These listeners are added once, and stay.
+  handleOutputErrors()
+  const listeners = process.stdout.listeners('error')
   const spies = [
     vi
       .spyOn(process.stdout, 'write')
@@ -33,5 +37,8 @@ export async function runInProcess(
   } finally {
     for (const spy of spies) spy.mockRestore()
     vi.unstubAllEnvs()
+    // A command's listeners would pile up, until Node warns in the output of a later one.
+    for (const listener of process.stdout.listeners('error'))
+      if (!listeners.includes(listener)) process.stdout.off('error', listener as () => void)
   }
 }
