@@ -21,17 +21,23 @@ export function jobs(facts: ClusterFacts): Verdict[] {
     const { jobs: reported = [], backup, hasBackupKey } = metrics.value
     return { name: serverName(facts, server), jobs: reported, backup, hasBackupKey }
   })
-  const failures = members.flatMap(({ name, jobs: reported, backup }) => {
-    const failing = reported.filter(({ failingMs }) => failingMs > 0)
+  const failing = members.flatMap((member) => {
+    const own = member.jobs.filter(({ failingMs }) => failingMs > 0)
     // The leader's backup fails with its check of the repository, and for the same reason.
-    const isBackupFailing = failing.some((job) => job.name === 'backup')
-    return failing
+    const isBackupFailing = own.some(isBackup)
+    return own
       .filter((job) => job.name !== 'backup-check' || !isBackupFailing)
-      .map((job) => failureOf(name, job, job.name === 'backup' && backup?.isRestorable === false))
+      .map((job) => ({ member, job }))
   })
+  // The console's bar shows the first finding, and only the backup's says what is at stake.
+  const failures = failing
+    .toSorted((a, b) => Number(isBackup(b.job)) - Number(isBackup(a.job)))
+    .map(({ member, job }) =>
+      failureOf(member.name, job, isBackup(job) && member.backup?.isRestorable === false),
+    )
   if (facts.servers.some(({ metrics }) => metrics.ok && metrics.value.isContested))
     failures.unshift(CONTESTED)
-  const writers = members.filter((member) => member.jobs.some(({ name }) => name === 'backup'))
+  const writers = members.filter((member) => member.jobs.some(isBackup))
   const keyedMembers = writers.filter(({ hasBackupKey }) => hasBackupKey)
   return [
     ...failures,
@@ -51,6 +57,10 @@ export function jobs(facts: ClusterFacts): Verdict[] {
     ...differentKeys(facts),
     ...missingKeys(facts),
   ]
+}
+
+function isBackup({ name }: JobFacts): boolean {
+  return name === 'backup'
 }
 
 function lagOf(member: string, backup: BackupFacts | undefined): Verdict[] {

@@ -444,3 +444,12 @@ test('the findings do not depend on the order in which the members were found', 
   const reversed = { ...found, servers: found.servers.toReversed() }
   expect(diagnose(reversed).findings).toEqual(diagnose(found).findings)
 })
+
+test.for([0, 1, 2])('a failing backup comes before the checks if member %i leads', (leader) => {
+  const members = [0, 1, 2].map((at) => {
+    const name = at === leader ? 'backup' : 'backup-check'
+    return { metrics: { jobs: [{ name, failingMs: 99_000, problem: '' }] } }
+  })
+  const [first] = diagnose(cluster(...members)).findings
+  expect(first?.problem).toContain(`The backup job of n${leader + 1}`)
+})
