@@ -2,18 +2,24 @@
  * Markers tell the readers of a folder that a write of several transactions has not finished. They
  * extend a written key, so every permission and watch of that key's folder covers them:
  *
- *     /config/shop/db/host.quorate-writing-0            lasts until a write finishes
+ *     /config/shop/db/host.quorate-writing-04d2         lasts until a write finishes
  *     /config/shop/db/host.quorate-writing-694d7c1f2a   has that lease, and ends with its writer
  *
- * So a lasting marker on its own means that the folder is half-written. A marker is not data, and
- * schemas, quotas, exports and reverts leave it out.
+ * So a lasting marker on its own means that the folder is half-written. It ends in 0 and the
+ * revision at which its write began, so a write never takes over the marker of an earlier one. A
+ * marker is not data, and schemas, quotas, exports and reverts leave it out.
  */
 
 const INFIX = '.quorate-writing-'
 const MARKER = /\.quorate-writing-[\da-f]{1,16}$/
 
-export function markerKeyOf<Key extends string>(key: Key, lease: bigint): Key {
+export function leasedMarkerOf<Key extends string>(key: Key, lease: bigint): Key {
   return `${key}${INFIX}${lease.toString(16)}` as Key
+}
+
+/** Without a revision, returns the prefix of all the key's lasting markers. */
+export function lastingMarkerOf<Key extends string>(key: Key, start?: number): Key {
+  return `${key}${INFIX}0${start?.toString(16) ?? ''}` as Key
 }
 
 export function markedKeyOf<Key extends string>(marker: Key): Key {

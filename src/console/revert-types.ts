@@ -17,7 +17,8 @@ export interface RevertRequest {
   readonly base?: number
   /**
    * A revision from just before the first step. A step compares the keys as they were then, so a
-   * repeated step has the same work, and reports its earlier writes too. Defaults to now.
+   * repeated step has the same work, and reports its earlier writes too. It also names the write's
+   * markers, so every step must give the same one. Defaults to now.
    */
   readonly since?: number
   /** The `next` of the previous step. */

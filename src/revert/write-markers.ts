@@ -5,9 +5,14 @@
  */
 
 import { inBatches } from '../base/batches.ts'
-import type { Key } from '../base/key.ts'
-import { markedKeyOf, markerKeyOf } from '../base/marker-keys.ts'
+import { EMPTY_KEY, type Key } from '../base/key.ts'
+import { lastingMarkerOf, leasedMarkerOf, markedKeyOf } from '../base/marker-keys.ts'
 import { isRefusal } from '../client/errors/refusals.ts'
+import {
+  Compare_CompareTarget as CompareTarget,
+  type TxnResponse,
+} from '../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue } from '../codec/generated/mvccpb.ts'
 import { BATCH_KEYS, type WritePort } from './guarded-writer.ts'
 
 export interface MarkerPort extends WritePort {
@@ -16,10 +21,11 @@ export interface MarkerPort extends WritePort {
   revoke(lease: bigint): Promise<unknown>
 }
 
-/** Without a lease, the marker is deleted. */
-interface MarkerWrite {
-  readonly key: Key
-  readonly lease?: bigint
+export interface MarkedWrite {
+  /** The revision at which the write began. */
+  readonly start: number
+  /** Is marked first, so that a write of a few keys cannot pass for a repeat. */
+  readonly lastKey: Key | undefined
 }
 
 const MARKER_TTL = 10
@@ -40,18 +46,15 @@ export class WriteMarkers {
   readonly #port: MarkerPort
   readonly #onFailure: (error: unknown) => void
   readonly #folders = new Set<string>()
-  readonly #lasting = new Set<Key>()
-  readonly #lastKey: Key | undefined
+  readonly #marked = new Set<Key>()
+  readonly #write: MarkedWrite
   #hasFailed = false
   /** Batches in flight may split at the same time, and must share one lease. */
   #covering: Promise<void> = Promise.resolve()
 
-  /**
-   * `onFailure` runs once if a marker cannot be written. Unless it throws, the write goes on.
-   * `lastKey` is marked from the start, so that a write of a few keys cannot pass for a repeat.
-   */
-  constructor(port: MarkerPort, onFailure: (error: unknown) => void, lastKey?: Key) {
-    this.#lastKey = lastKey
+  /** `onFailure` runs once if a marker cannot be written. Unless it throws, the write goes on. */
+  constructor(port: MarkerPort, write: MarkedWrite, onFailure: (error: unknown) => void) {
+    this.#write = write
     this.#port = port
     this.#onFailure = onFailure
   }
@@ -59,10 +62,7 @@ export class WriteMarkers {
   /** Continues a write that an earlier step has begun. */
   resume(lease: bigint, markers: readonly Key[]): void {
     this.lease = lease
-    for (const marker of markers) {
-      this.#folders.add(folderOf(marker))
-      this.#lasting.add(markerKeyOf(markedKeyOf(marker), 0n))
-    }
+    for (const marker of markers) this.#remember(markedKeyOf(marker))
   }
 
   /** Renews the lease while `work` runs. */
@@ -86,21 +86,18 @@ export class WriteMarkers {
     const keys = this.#folders.size < EVERY_FOLDER_MAX ? batch : batch.slice(-1)
     const fresh = keys.filter((key) => !this.#folders.has(folderOf(key)))
     const wanted = new Set(new Map(fresh.map((key) => [folderOf(key), key])).values())
-    if (this.#folders.size === 0 && this.#lastKey !== undefined) wanted.add(this.#lastKey)
+    const { lastKey } = this.#write
+    if (this.#folders.size === 0 && lastKey !== undefined) wanted.add(lastKey)
     await this.mark([...wanted].filter((key) => !UNMARKED.test(key)))
   }
 
   /** Marks each of these keys. */
   async mark(keys: readonly Key[]): Promise<void> {
-    if (keys.length === 0 || this.#hasFailed) return
+    const fresh = keys.filter((key) => !this.#marked.has(key))
+    if (fresh.length === 0 || this.#hasFailed) return
     try {
       const lease = (this.lease ??= await this.#retrying(() => this.#port.grant(MARKER_TTL)))
-      // A lasting marker that came first would look like that of a dead writer.
-      const writes = [lease, 0n].flatMap((one) =>
-        keys.map((key) => ({ key: markerKeyOf(key, one), lease: one })),
-      )
-      await this.#write(writes)
-      for (const key of keys) this.#folders.add(folderOf(key))
+      await this.#inBatches(fresh, BATCH_KEYS >> 1, (batch) => this.#put(batch, lease))
     } catch (error) {
       this.#hasFailed = true
       this.#onFailure(error)
@@ -109,7 +106,12 @@ export class WriteMarkers {
 
   /** Removes this write's markers, and the lasting ones of the writes that it has `completed`. */
   async finish(completed: readonly Key[] = []): Promise<void> {
-    await this.#write([...new Set([...this.#lasting, ...completed])].map((key) => ({ key })))
+    const own = [...this.#marked].map((key) => lastingMarkerOf(key, this.#write.start))
+    await this.#inBatches([...new Set([...own, ...completed])], BATCH_KEYS, (batch) =>
+      this.#port.txn({
+        success: batch.map((key) => ({ request: { case: 'requestDeleteRange', value: { key } } })),
+      }),
+    )
     await this.release()
   }
 
@@ -118,27 +120,44 @@ export class WriteMarkers {
     if (this.lease !== undefined) await this.#port.revoke(this.lease).catch(() => undefined)
   }
 
+  /**
+   * An attempt that timed out may be applied after the write has finished. It then puts nothing:
+   * either its leased markers are still there, or its lease is gone.
+   */
+  async #put(keys: readonly Key[], lease: bigint): Promise<void> {
+    const puts = keys.flatMap((key) => [
+      { key: leasedMarkerOf(key, lease), lease },
+      { key: lastingMarkerOf(key, this.#write.start) },
+    ])
+    const key = leasedMarkerOf(keys[0] ?? EMPTY_KEY, lease)
+    const targetUnion = { case: 'modRevision', value: 0 } as const
+    const response = await this.#port.txn({
+      compare: [{ key, target: CompareTarget.MOD, targetUnion }],
+      success: puts.map((value) => ({ request: { case: 'requestPut', value } })),
+      failure: [{ request: { case: 'requestRange', value: { key } } }],
+    })
+    this.revisions.push(revisionOfPut(response))
+    for (const one of keys) this.#remember(one)
+  }
+
+  #remember(key: Key): void {
+    this.#marked.add(key)
+    this.#folders.add(folderOf(key))
+  }
+
   /** Halves the transactions until they fit the server's limits. */
-  async #write(writes: readonly MarkerWrite[], maxItems = BATCH_KEYS): Promise<void> {
-    for (const batch of inBatches(writes, { maxItems, maxBytes: Infinity }, () => 0)) {
-      const success = batch.map(
-        (value) =>
-          ({
-            request: {
-              case: value.lease === undefined ? 'requestDeleteRange' : 'requestPut',
-              value,
-            },
-          }) as const,
-      )
+  async #inBatches(
+    keys: readonly Key[],
+    maxItems: number,
+    send: (batch: readonly Key[]) => Promise<unknown>,
+  ): Promise<void> {
+    for (const batch of inBatches(keys, { maxItems, maxBytes: Infinity }, () => 0)) {
       try {
-        const { header } = await this.#retrying(() => this.#port.txn({ success }))
-        const lasting = batch.filter(({ lease }) => lease === 0n)
-        for (const { key } of lasting) this.#lasting.add(key)
-        if (header && lasting.length > 0) this.revisions.push(header.revision)
+        await this.#retrying(() => send(batch))
       } catch (error) {
         const isLarge = isRefusal(error, 'too-many-ops', 'request-too-large', 'message-too-large')
         if (!isLarge || batch.length === 1) throw error
-        await this.#write(batch, batch.length >> 1)
+        await this.#inBatches(batch, batch.length >> 1, send)
       }
     }
   }
@@ -153,6 +172,12 @@ export class WriteMarkers {
       }
     }
   }
+}
+
+/** The guard fails if an earlier attempt took effect and only its response was lost. */
+function revisionOfPut({ header, responses: [first] }: TxnResponse): number {
+  const [record] = first?.response?.case === 'responseRange' ? first.response.value.kvs : []
+  return record ? decodeKeyValue(record).modRevision : (header?.revision ?? 0)
 }
 
 function folderOf(key: Key): string {

@@ -245,7 +245,7 @@ export async function writeReviewed(
     if (goal.needsMarkers) throw new Error(`${UNMARKED_ERROR}: ${reasonOf(error)}`)
     warn(`${UNMARKED_WARNING}: ${visible(reasonOf(error))}`)
   }
-  const markers = new WriteMarkers(keys, onUnmarked, lastKey)
+  const markers = new WriteMarkers(keys, { start, lastKey }, onUnmarked)
   // The state after a dead write is none to go back to.
   const undo = `To undo this: ${wording.undo(revisionBefore(completed) ?? start)}`
   try {
@@ -265,9 +265,7 @@ export async function writeReviewed(
     const isInDoubt = isTemporary(error) || stop.signal.aborted
     print(tally.leftLines())
     if (isInDoubt || tally.written > 0) print([undo])
-    // An earlier write may have left the same markers.
-    else if (completed.length + unfinished.length === 0)
-      await markers.finish().catch(() => undefined)
+    else await markers.finish().catch(() => undefined)
     if (!isTemporary(error)) await markers.release()
     if (markers.revisions.length > 0 && tally.written > 0) warn(HALF_WRITTEN_WARNING)
     if (isInDoubt || lacksRoom(error) || tally.written === total)

@@ -22,7 +22,7 @@ import { runInProcess } from '../in-process.ts'
 
 const WAIT = `--wait ${PATIENCE_MS}ms`
 const UNFINISHED = /revision \d+ is rejected: .* has stopped halfway/
-const LEASE = /quorate-writing-([\da-f]{2,})/
+const LEASE = /quorate-writing-([1-9a-f][\da-f]+)/
 const schema = z.object({ n: z.coerce.number() })
 const bed = new TestBed()
 let endpoints: string[]
@@ -247,6 +247,43 @@ function writesAsOneState(): void {
     await die()
     await revert(`/end/ --rev ${await currentRevision()} --force`)
     expect(await markers()).toEqual([])
+  })
+
+  test('a put of markers that timed out leaves none, however late it is applied', async () => {
+    const { txn, revoke } = RemoteKeys.prototype
+    const spy = vi.spyOn(RemoteKeys.prototype, 'txn')
+    onTestFinished(() => void vi.restoreAllMocks())
+    vi.spyOn(RemoteKeys.prototype, 'revoke').mockImplementation(async function (
+      this: RemoteKeys,
+      lease,
+    ) {
+      const [late] = spy.mock.calls[0]!
+      await txn.call(this, late)
+      await revoke.call(this, lease)
+      await txn.call(this, late)
+    })
+    await ok(apply('/late/'), many('new'))
+    expect(await ok('get /late/ --prefix --keys-only')).not.toContain('quorate-writing')
+  })
+
+  test('a write leaves the markers of one that has died since its review', async () => {
+    const { txn } = RemoteKeys.prototype
+    const dying = async () => {
+      vi.restoreAllMocks()
+      await (
+        await failMidway('/both/', many('old'))
+      )()
+    }
+    vi.spyOn(RemoteKeys.prototype, 'txn').mockImplementationOnce(async function (
+      this: RemoteKeys,
+      request,
+    ) {
+      await ok('put /elsewhere 1')
+      await dying()
+      return txn.call(this, request)
+    })
+    expect((await quorate(apply('/both/'), many('new'))).code).toBe(3)
+    expect((await quorate('export /both/')).text).toContain('/both/ is half-written')
   })
 
   test('export and --from-prefix wait for a write, and refuse a dead one until a repair', async () => {

@@ -70,7 +70,10 @@ async function steps<Step extends { next: string | null; lease?: string | undefi
   return all
 }
 
-const revert = (request: object): Promise<RevertResponse[]> => steps('revert', request)
+async function revert(request: object): Promise<RevertResponse[]> {
+  const { header } = await client.call('v3/maintenance/status', {})
+  return steps('revert', { since: Number(header.revision), ...request })
+}
 
 /** Returns the previewed keys as "kind name". */
 async function preview(request: object): Promise<string[]> {
@@ -182,6 +185,14 @@ test('a step that fails reports its writes, and can be repeated', async () => {
   expect(repeated).toMatchObject({ reverted: 200, error: null, isInDoubt: false })
   await revert({ revisions: repeated['revisions'] })
   expect(await contents()).toEqual({})
+})
+
+test('an import removes the markers of the write that it repeats, and no later ones', async () => {
+  const since = await write({ 'a.quorate-writing-01': '', 'other.quorate-writing-01': '' })
+  await write({ 'a.quorate-writing-02': '' })
+  await revert({ since, entries: [[base64('/f/a'), base64('1')]] })
+  const keys = ['a', 'a.quorate-writing-02', 'other.quorate-writing-01']
+  expect(Object.keys(await contents())).toEqual(keys)
 })
 
 test('a step without room names the revision to keep', async () => {

@@ -35,7 +35,7 @@ import { base64 } from '../prefix.ts'
 import { ResponseRoom } from '../response-room.ts'
 import { excerptOf } from './excerpt.ts'
 import { LocalWrites, type LocalWritePorts } from './local-writes.ts'
-import { completedMarkers, hasLastingMarker, markersOf } from './step-markers.ts'
+import { completedMarkers, earlierMarkers, markersOf } from './step-markers.ts'
 import {
   readEntries,
   readStep,
@@ -128,7 +128,10 @@ export async function revertStep(
   const writes = new LocalWrites(ports, call)
   const lastKey = request.key('lastKey')
   const markedKey = lastKey !== '' && mayDelete(ports, lastKey, call) ? lastKey : undefined
-  const markers = await markersOf(writes, request.lease('lease'), markedKey)
+  const markers = await markersOf(writes, request.lease('lease'), {
+    start: since,
+    lastKey: markedKey,
+  })
   const hasMore = step.next !== undefined || request.flag('hasMore')
   const keys: Record<RevertOutcome, Key[]> = {
     reverted: [],
@@ -261,7 +264,9 @@ function readable(
         yieldTurn,
         room,
       )
-      const marked = entries.map(([one]) => one).filter((one) => hasLastingMarker(store, one))
+      const marked = entries
+        .map(([one]) => one)
+        .filter((one) => earlierMarkers(store, one, since).length > 0)
       return { ...step, revision, isPartial: false, intervals, marked }
     }
     const target = targetOf(request, revision)

@@ -1,9 +1,10 @@
 /** Carries the markers of a write from one step to the next. See `marker-keys.ts`. */
 
-import { EMPTY_KEY, type Key } from '../../../base/key.ts'
+import { endOfPrefix } from '../../../base/key-range.ts'
+import type { Key } from '../../../base/key.ts'
 import type { Interval } from '../../../base/key-set.ts'
-import { isMarkerKey, markerKeyOf } from '../../../base/marker-keys.ts'
-import { WriteMarkers } from '../../../revert/write-markers.ts'
+import { isMarkerKey, lastingMarkerOf, markedKeyOf } from '../../../base/marker-keys.ts'
+import { WriteMarkers, type MarkedWrite } from '../../../revert/write-markers.ts'
 import { isLive, isLiveAt, newestMain } from '../../../mvcc/key-index.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import type { Yield } from '../../../server/reads/sliced-reads.ts'
@@ -11,15 +12,14 @@ import type { LocalWrites } from './local-writes.ts'
 import type { RevertRevisions } from './stored-differences.ts'
 
 const SLICE_KEYS = 2000
-const LASTING = markerKeyOf(EMPTY_KEY, 0n)
 
 /** Takes over the lease of the earlier steps, unless it has expired. */
 export async function markersOf(
   writes: LocalWrites,
   lease: bigint | undefined,
-  lastKey: Key | undefined,
+  write: MarkedWrite,
 ): Promise<WriteMarkers> {
-  const markers = new WriteMarkers(writes, () => undefined, lastKey)
+  const markers = new WriteMarkers(writes, write, () => undefined)
   if (lease === undefined) return markers
   const keys = await writes.keysOf(lease)
   if (keys.length === 0 || !keys.every(isMarkerKey)) return markers
@@ -28,14 +28,21 @@ export async function markersOf(
   return markers
 }
 
-/** An import repeats the write that has marked one of its keys. */
-export function hasLastingMarker(store: Store, key: Key): boolean {
-  return store.versionAt(markerKeyOf(key, 0n), store.currentRevision) !== undefined
+/** Returns the lasting markers of a key that were put up to the revision `since`. */
+export function earlierMarkers(store: Store, key: Key, since: number): Key[] {
+  const found: Key[] = []
+  const prefix = lastingMarkerOf(key)
+  store.index.ascendChanged(prefix, endOfPrefix(prefix), 0, (marker, index) => {
+    if (isMarkerKey(marker) && isLive(index) && newestMain(index) <= since) found.push(marker)
+    return true
+  })
+  return found
 }
 
 /**
- * Returns the lasting markers that a write removes at its end: those that its steps have put after
- * `since`, and those that its `target` undoes.
+ * Returns the lasting markers that the write which began at `since` removes at its end: its own,
+ * and the earlier ones that its `target` undoes. An import has no target, and repeats the writes
+ * that have marked the same keys.
  */
 export async function completedMarkers(
   store: Store,
@@ -53,10 +60,14 @@ export async function completedMarkers(
       next = undefined
       store.index.ascendChanged(first, end, after, (key, index) => {
         if (++count > SLICE_KEYS) next = key
-        else if (key.endsWith(LASTING) && isLive(index)) {
-          const past = target?.revisionsOf(index)?.[0]
-          const isUndone = past !== undefined && !isLiveAt(index, past)
-          if (isUndone || newestMain(index) > since) found.push(key)
+        else if (isMarkerKey(key) && isLive(index)) {
+          const marked = markedKeyOf(key)
+          if (key === lastingMarkerOf(marked, since))
+            found.push(key, ...(target ? [] : earlierMarkers(store, marked, since)))
+          else if (key.startsWith(lastingMarkerOf(marked)) && newestMain(index) <= since) {
+            const past = target?.revisionsOf(index)?.[0]
+            if (past !== undefined && !isLiveAt(index, past)) found.push(key)
+          }
         }
         return next === undefined
       })
