@@ -262,24 +262,20 @@ function writesAsOneState(): void {
       await revoke.call(this, lease)
       await txn.call(this, late)
     })
-    await ok(apply('/late/'), many('new'))
-    expect(await ok('get /late/ --prefix --keys-only')).not.toContain('quorate-writing')
+    await ok(apply('/retry/'), many('new'))
+    expect(await ok('get /retry/ --prefix --keys-only')).not.toContain('quorate-writing')
   })
 
   test('a write leaves the markers of one that has died since its review', async () => {
     const { txn } = RemoteKeys.prototype
-    const dying = async () => {
-      vi.restoreAllMocks()
-      await (
-        await failMidway('/both/', many('old'))
-      )()
-    }
     vi.spyOn(RemoteKeys.prototype, 'txn').mockImplementationOnce(async function (
       this: RemoteKeys,
       request,
     ) {
+      vi.restoreAllMocks()
       await ok('put /elsewhere 1')
-      await dying()
+      const expire = await failMidway('/both/', many('old'))
+      await expire()
       return txn.call(this, request)
     })
     expect((await quorate(apply('/both/'), many('new'))).code).toBe(3)
@@ -435,8 +431,9 @@ describe('one member', () => {
   test('an import of several steps in the console reaches a follower as one state', async () => {
     await ok(apply('/ui/'), '{"a": "old", "b": "old"}')
     const { states, problems } = await follow('/ui/')
-    const { lease } = await step('/ui/', { ...entry('/ui/a'), hasMore: true })
-    await step('/ui/', { ...entry('/ui/b'), lease })
+    const since = await currentRevision()
+    const { lease } = await step('/ui/', { ...entry('/ui/a'), since, hasMore: true })
+    await step('/ui/', { ...entry('/ui/b'), since, lease })
     await expect.poll(() => states).toEqual(['old', 'new'])
     expect(problems).toEqual([])
   })

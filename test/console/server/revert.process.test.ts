@@ -189,9 +189,9 @@ test('a step that fails reports its writes, and can be repeated', async () => {
 
 test('an import removes the markers of the write that it repeats, and no later ones', async () => {
   const since = await write({ 'a.quorate-writing-01': '', 'other.quorate-writing-01': '' })
-  await write({ 'a.quorate-writing-02': '' })
+  await write({ 'a.quorate-writing-0fffff': '' })
   await revert({ since, entries: [[base64('/f/a'), base64('1')]] })
-  const keys = ['a', 'a.quorate-writing-02', 'other.quorate-writing-01']
+  const keys = ['a', 'a.quorate-writing-0fffff', 'other.quorate-writing-01']
   expect(Object.keys(await contents())).toEqual(keys)
 })
 
