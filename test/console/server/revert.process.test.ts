@@ -187,6 +187,19 @@ test('a step that fails reports its writes, and can be repeated', async () => {
   expect(await contents()).toEqual({})
 })
 
+test('an undo that was refused leaves no marker once it is repeated', async () => {
+  await fill(200)
+  const revisions = [await deleteFolder()]
+  await client.put('quorate/quotas//f/', '{"keys":2}')
+  const since = revisions[0]! + 1
+  const refused = await client.call('ui/api/revert', { ...FOLDER, revisions, since })
+  expect(refused['error']).toContain('quota')
+  await client.call('v3/lease/revoke', { ID: refused['lease'] })
+  await client.put('quorate/quotas//f/', '{"keys":1000}')
+  await revert({ revisions })
+  expect(Object.keys(await contents())).toHaveLength(200)
+})
+
 test('an import removes the markers of the write that it repeats, and no later ones', async () => {
   const since = await write({ 'a.quorate-writing-01': '', 'other.quorate-writing-01': '' })
   await write({ 'a.quorate-writing-0fffff': '' })

@@ -41,8 +41,7 @@ export function earlierMarkers(store: Store, key: Key, since: number): Key[] {
 
 /**
  * Returns the lasting markers that the write which began at `since` removes at its end: its own,
- * and the earlier ones that its `target` undoes. An import has no target, and repeats the writes
- * that have marked the same keys.
+ * the earlier ones of the same keys, whose write it repeats, and those that its `target` undoes.
  */
 export async function completedMarkers(
   store: Store,
@@ -63,7 +62,7 @@ export async function completedMarkers(
         else if (isMarkerKey(key) && isLive(index)) {
           const marked = markedKeyOf(key)
           if (key === lastingMarkerOf(marked, since))
-            found.push(key, ...(target ? [] : earlierMarkers(store, marked, since)))
+            found.push(key, ...earlierMarkers(store, marked, since))
           else if (key.startsWith(lastingMarkerOf(marked)) && newestMain(index) <= since) {
             const past = target?.revisionsOf(index)?.[0]
             if (past !== undefined && !isLiveAt(index, past)) found.push(key)
