@@ -60,6 +60,7 @@ async function run(one: Case, pace: Pace, context: TestContext): Promise<void> {
   expect(site.killed).toEqual([])
   expect(
     Number((await member.ok('Lease.LeaseTimeToLive', { ID: bystander.id }))['TTL']),
+    bystander.keeper.tail(),
   ).toBeGreaterThan(0)
   expect((await member.ok('Maintenance.Alarm', { action: 'GET' }))['alarms']).toEqual([])
 }
