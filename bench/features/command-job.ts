@@ -29,6 +29,7 @@ export function command(line: string, reach: Reach, expected: Expected, manner: 
     name: line,
     reach,
     expected,
+    isOffline: manner.isOffline === true,
     run: (site) => runLine(site, line, manner, manner.isEndless === true ? expected : undefined),
   }
 }
@@ -42,7 +43,7 @@ export async function runLine(
   const program = site.programs[isOffline ? 'offline' : 'online']
   const child = spawn('bash', ['-c', scriptOf(line), 'bash', ...program], {
     cwd: site.folder,
-    env: environmentOf(site),
+    env: environmentOf(site, isOffline),
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
     // In a group of its own, the command gets the signals that bash and time do not pass on.
     detached: true,
@@ -66,10 +67,11 @@ export async function runLine(
   return { result: stdout + stderr, client: { cpuMs: childrenMs(usage), peakBytes } }
 }
 
-function environmentOf({ endpoint, spareEndpoint, folder, variables }: Site) {
+function environmentOf({ endpoint, spareEndpoint, folder, variables }: Site, isOffline: boolean) {
   return cleanEnvironment({
     ...variables,
-    ETCDCTL_ENDPOINTS: endpoint,
+    // An offline command fails if it calls a server after all.
+    ETCDCTL_ENDPOINTS: isOffline ? `unix://${join(folder, 'no-server')}` : endpoint,
     SERVER: endpoint,
     SPARE: spareEndpoint,
     // Contexts stay out of the user's own.

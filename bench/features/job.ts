@@ -49,6 +49,8 @@ export interface Job {
   readonly expected: Expected
   /** etcd has this job too. */
   readonly isEtcds?: boolean
+  /** The job calls no server. */
+  readonly isOffline?: boolean
   readonly run: (site: Site) => Promise<Outcome>
 }
 

@@ -121,10 +121,11 @@ async function growthsOf(
     const crowded = jobs.some(({ reach }) => reach === 'part')
       ? await on('crowded', pace)
       : undefined
-    for (const [i, { name, reach }] of jobs.entries()) {
+    for (const [i, { name, reach, isOffline }] of jobs.entries()) {
       if (hasPassed(growths[i])) continue
       growths[i] = {
         reach,
+        isOffline,
         usual: usual.samples[name]!,
         large: large.samples[name]!,
         crowded: reach === 'part' ? crowded?.samples[name] : undefined,

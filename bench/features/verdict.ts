@@ -5,6 +5,8 @@ import type { Sample } from './sample.ts'
 
 export interface Growth {
   readonly reach: Reach
+  /** The job calls no server, whose time is then only that of its own timers. */
+  readonly isOffline?: boolean | undefined
   readonly usual: Sample
   /** With ten times as much of all data. */
   readonly large: Sample
@@ -18,9 +20,10 @@ const UNTOUCHED_LIMIT = 2
 const NOISE_MS = 0.5
 
 /** Returns a sentence for each limit that the row exceeds. */
-export function faultsOf({ reach, usual, large, crowded }: Growth): string[] {
+export function faultsOf({ reach, isOffline, usual, large, crowded }: Growth): string[] {
+  const sides = isOffline === true ? (['client'] as const) : (['client', 'server'] as const)
   const exceeding = (sample: Sample | undefined, limit: number, cause: string): string[] =>
-    (['client', 'server'] as const).flatMap((side) => {
+    sides.flatMap((side) => {
       const [before, after] = [usual[side].cpuMs, sample?.[side].cpuMs ?? 0]
       if (after <= before * limit + NOISE_MS) return []
       return `the ${side} takes ${(after / before).toFixed(1)} times as long ${cause}`

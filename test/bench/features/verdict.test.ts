@@ -4,12 +4,13 @@ import { faultsOf } from '../../../bench/features/verdict.ts'
 
 type Pair = readonly [clientMs: number, serverMs: number]
 
+const sample = ([client, server]: Pair) => ({
+  wallMs: 1,
+  client: { cpuMs: client, peakBytes: 1 },
+  server: { cpuMs: server, peakBytes: 1 },
+})
+
 function faults(reach: Reach, usual: Pair, large: Pair, crowded?: Pair): string[] {
-  const sample = ([client, server]: Pair) => ({
-    wallMs: 1,
-    client: { cpuMs: client, peakBytes: 1 },
-    server: { cpuMs: server, peakBytes: 1 },
-  })
   return faultsOf({
     reach,
     usual: sample(usual),
@@ -38,6 +39,18 @@ test('refuses a job that more than doubles with data that it does not touch', ()
   const fault = 'the client takes 2.1 times as long with data that the job does not touch'
   expect(faults('part', [100, 10], [1000, 100], [210, 10])).toEqual([fault])
   expect(faults('none', [100, 10], [210, 10])).toEqual([fault])
+})
+
+test('judges only the client of a job that calls no server', () => {
+  const offline = (large: Pair): string[] =>
+    faultsOf({ reach: 'none', isOffline: true, usual: sample([391, 2]), large: sample(large) })
+  expect(offline([538, 5.1])).toEqual([])
+  expect(offline([900, 2])).toEqual([
+    'the client takes 2.3 times as long with data that the job does not touch',
+  ])
+  expect(faults('none', [391, 2], [538, 5.1])).toEqual([
+    'the server takes 2.5 times as long with data that the job does not touch',
+  ])
 })
 
 test('accepts a result only with the expected count or text', () => {
