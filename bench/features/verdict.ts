@@ -1,11 +1,11 @@
-/** Judges how a row's CPU time grows. The client and the server must each pass. */
+/** Judges how a row's CPU time grows. Each side that takes part in the job must pass. */
 
 import type { Reach } from './job.ts'
 import type { Sample } from './sample.ts'
 
 export interface Growth {
   readonly reach: Reach
-  /** The job calls no server, whose time is then only that of its own timers. */
+  /** The job calls no server, so the server's time is only background work. */
   readonly isOffline?: boolean | undefined
   readonly usual: Sample
   /** With ten times as much of all data. */
