@@ -17,11 +17,12 @@ export const RELEASES = {
   '0.9.0': { version: [0, 9, 0], commit: '08d0478833a77b8494a30fb1c7ec41a58bd7e1e9' },
   '0.10.0': { version: [0, 10, 0], commit: 'ea665ed5fcbd5aa83a12838b291efe68fbb7774e' },
   '0.11.0': { version: [0, 11, 0], commit: 'ad6b59227b41188adc567f80632237d32d864e5a' },
+  '0.12.0': { version: [0, 12, 0], commit: '2e1abda2c9d35213c6c03055b9d1ced3f9e26b73' },
 } as const
 
 export type ReleaseName = keyof typeof RELEASES
 
-export const LAST_RELEASE: ReleaseName = '0.11.0'
+export const LAST_RELEASE: ReleaseName = '0.12.0'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const BUILD_TIMEOUT_MS = 600_000
