@@ -31,13 +31,22 @@ export interface EventQuery extends EventFilter {
   readonly outline: readonly ChangeRun[]
 }
 
-/** The index of a run, and the next key to visit in it. */
+/**
+ * One change of a revision, by its sub-revision and its key. Both are stored facts, so a position
+ * means the same to every reader, however that reader's outline divides the revision into runs.
+ */
 export interface WalkPosition {
-  readonly run: number
+  readonly sub: number
   readonly key: Key
 }
 
-export const WALK_START: WalkPosition = { run: 0, key: EMPTY_KEY }
+export const WALK_START: WalkPosition = { sub: 0, key: EMPTY_KEY }
+
+/** The index of a run in the walk's own outline, and the next key to visit in it. */
+interface SearchCursor {
+  readonly run: number
+  readonly key: Key
+}
 
 export interface WalkedEvents {
   readonly events: readonly EventFields[]
@@ -60,13 +69,13 @@ export class EventWalk {
   readonly #sliceBytes: number
   readonly #found: FoundChange[] = []
   /** Where the search continues. It is undefined after the last run. */
-  #position: WalkPosition | undefined
+  #cursor: SearchCursor | undefined
 
   constructor(store: Store, query: EventQuery, sliceBytes: number, position: WalkPosition) {
     this.#store = store
     this.#query = query
     this.#sliceBytes = sliceBytes
-    this.#position = position
+    this.#cursor = cursorAt(query.outline, position)
   }
 
   /** Whether the next `read` needs a `prefetch` first. */
@@ -81,7 +90,7 @@ export class EventWalk {
       // The records so far tell how many more will fill the slice.
       const fitting = at === 0 ? 1 : Math.ceil((at * (this.#sliceBytes - bytes)) / bytes)
       const max = Math.min(fitting, ROUND_RECORDS_MAX)
-      if (this.#found.length <= at + max && this.#position) this.#search(this.#position)
+      if (this.#found.length <= at + max && this.#cursor) this.#search(this.#cursor)
       const records: Revision[] = []
       for (; at < this.#found.length && records.length < max; at++) {
         const change = this.#found[at]!
@@ -103,8 +112,8 @@ export class EventWalk {
     let bytes = 0
     let visited = 0
     while (bytes < this.#sliceBytes && visited < SLICE_KEYS) {
-      if (this.#found.length < 2 && this.#position !== undefined) {
-        visited += this.#search(this.#position)
+      if (this.#found.length < 2 && this.#cursor !== undefined) {
+        visited += this.#search(this.#cursor)
         continue
       }
       if (this.#found.length === 0 || this.isCold) break
@@ -112,19 +121,19 @@ export class EventWalk {
       events.push(event)
       bytes += eventSize(event)
     }
-    const isOver = this.#found.length === 0 && this.#position === undefined
+    const isOver = this.#found.length === 0 && this.#cursor === undefined
     return isOver || events.length > 0 ? { events, bytes, rest: this.#found[0] } : undefined
   }
 
   /** Visits some keys of one run. Returns the work done, counted in keys. */
-  #search({ run, key }: WalkPosition): number {
+  #search({ run, key }: SearchCursor): number {
     const { outline, range, revision } = this.#query
     const [start, end] = commonKeys(outline[run]!.range, range)
     let visited = 1
-    this.#position = run + 1 < outline.length ? { run: run + 1, key: EMPTY_KEY } : undefined
+    this.#cursor = run + 1 < outline.length ? { run: run + 1, key: EMPTY_KEY } : undefined
     this.#store.index.ascendChanged(key > start ? key : start, end, revision - 1, (next, index) => {
       if (visited++ > SEARCH_KEYS) {
-        this.#position = { run, key: next }
+        this.#cursor = { run, key: next }
         return false
       }
       this.#visit(run, next, index)
@@ -144,7 +153,7 @@ export class EventWalk {
       const put = version === 0 ? undefined : { main, sub }
       const hasPrevious = withPrevious && created !== revision
       const previous = hasPrevious ? versionAt(index, key, revision - 1)?.modRevision : undefined
-      this.#found.push({ run, key, put, previous, mayBeCold: (put ?? previous) !== undefined })
+      this.#found.push({ sub, key, put, previous, mayBeCold: (put ?? previous) !== undefined })
     }
   }
 
@@ -156,4 +165,14 @@ export class EventWalk {
       previous: previous && store.recordOnce(previous),
     }
   }
+}
+
+/** A compaction may have dropped the position's change, and then the next run starts after it. */
+function cursorAt(
+  outline: readonly ChangeRun[],
+  { sub, key }: WalkPosition,
+): SearchCursor | undefined {
+  const run = outline.findIndex(({ endSub }) => sub < endSub)
+  if (run < 0) return undefined
+  return { run, key: sub < outline[run]!.firstSub ? EMPTY_KEY : key }
 }

@@ -111,7 +111,7 @@ export class StoredEventTable {
   }
 
   sliceAt(entry: StoredEvents, position: WalkPosition): EventSlice | Unfinished {
-    const name = `${entry.name} ${position.run} ${position.key}`
+    const name = `${entry.name} ${position.sub}`
     const known = this.#slices.get(name)
     if (known !== undefined) return known
     const walk =

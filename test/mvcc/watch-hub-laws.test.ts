@@ -17,6 +17,10 @@ import { WatchChecker } from './support/watch-checker.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
 const KEYS = ['a', 'b', 'ba', 'c', 'd'].map(keyFromText)
+const FOLDERS = ['x', 'y', 'z']
+/** Two folders together are enough for a run in an outline, and one alone is not. */
+const keysIn = (folder: string): Key[] => [1, 2, 3, 4, 5].map((i) => keyFromText(`${folder}/${i}`))
+const ALL_KEYS = [...KEYS, ...FOLDERS.flatMap(keysIn)]
 /** Small enough that a few commands reach every code path. */
 const LIMITS = {
   streamBytes: 300,
@@ -60,7 +64,7 @@ type Command =
     } & { readonly options: Omit<WatchOptions, 'startRevision'> })
   | { readonly type: 'cancel'; readonly stream: number; readonly which: number }
   | {
-      readonly type: 'progress' | 'notify' | 'block' | 'unblock' | 'reopen'
+      readonly type: 'progress' | 'notify' | 'block' | 'unblock' | 'reopen' | 'resume'
       readonly stream: number
     }
   | { readonly type: 'take'; readonly stream: number; readonly count: number }
@@ -186,6 +190,32 @@ const anyCommand: fc.Arbitrary<Command> = fc.oneof(
   },
 )
 
+/** One transaction fills or deletes several folders, in any order. */
+const anyFolderWrites: fc.Arbitrary<Write[]> = fc
+  .tuple(fc.oneof(fc.constant(FOLDERS), fc.shuffledSubarray(FOLDERS)), fc.boolean(), fc.nat(3))
+  .map(([folders, isFill, listed]) =>
+    folders.flatMap((folder, i): Write[] => {
+      if (isFill) return keysIn(folder).map((key) => ({ type: 'put', key, value: 'v' }))
+      const range = keyRange(keyFromText(`${folder}/`), keyFromText(`${folder}0`))
+      return [{ type: 'delete', range, isSweep: i !== listed }]
+    }),
+  )
+/** Readers get only a few events at a time, so that most of them are inside a large revision. */
+const anyFolderCommand: fc.Arbitrary<Command> = fc.oneof(
+  { weight: 1, arbitrary: anyFolderWrites.map((writes) => ({ type: 'txn' as const, writes })) },
+  { weight: 1, arbitrary: anyWrites.map((writes) => ({ type: 'txn' as const, writes })) },
+  { weight: 1, arbitrary: fc.record({ type: fc.constant('resume' as const), stream: anyStream }) },
+  {
+    weight: 6,
+    arbitrary: fc.record({
+      type: fc.constant('take' as const),
+      stream: anyStream,
+      count: fc.integer({ min: 1, max: 12 }),
+    }),
+  },
+  { weight: 2, arbitrary: fc.constant({ type: 'feed' as const, moves: 6 }) },
+)
+
 /** A stream with its reader. */
 class Reading {
   readonly stream: WatchStream
@@ -299,6 +329,7 @@ class World {
   readonly ended: Reading[] = []
   compactions = 0
   adoptions = 0
+  resumptions = 0
 
   async run(command: Command): Promise<void> {
     switch (command.type) {
@@ -330,6 +361,8 @@ class World {
         return
       case 'reopen':
         return this.#reopen(command.stream)
+      case 'resume':
+        return this.#resume(command.stream)
       case 'take': {
         const reading = this.readings[command.stream]!
         for (let i = 0; i < command.count && !reading.isBlocked; i++) reading.take()
@@ -390,6 +423,17 @@ class World {
     this.ended.push(old!)
   }
 
+  /** Breaks a stream inside a large revision, and watches again from that revision. */
+  #resume(stream: number): void {
+    const { reader, all } = this.readings[stream]!
+    const revision = reader.unfinishedRevision
+    if (revision === undefined) return
+    this.#reopen(stream)
+    const back = this.model.current - revision
+    for (const { options } of all) this.#watch({ type: 'watch', stream, id: 0, back, options })
+    this.resumptions++
+  }
+
   /** Every stream but the first gathers. */
   #open(index: number): Reading {
     const ignore = () => undefined
@@ -420,7 +464,9 @@ class World {
     for (const write of writes) {
       // As in etcd, a key changes at most once per transaction.
       const keys =
-        write.type === 'put' ? [write.key] : KEYS.filter((key) => rangeContains(write.range, key))
+        write.type === 'put'
+          ? [write.key]
+          : ALL_KEYS.filter((key) => rangeContains(write.range, key))
       if (keys.some((key) => touched.has(key))) continue
       for (const key of keys) touched.add(key)
       if (write.type === 'put') {
@@ -493,4 +539,28 @@ test('every watch receives exactly a replay of the log from its start revision',
   expect(seen.slices).toBeGreaterThan(RUNS * 2)
   expect(seen.failed).toBeGreaterThan(RUNS / 50)
   expect(seen.adoptions).toBeGreaterThan(RUNS)
+})
+
+test('a watch that resumes inside a large revision receives all of it, whoever else reads it', async () => {
+  const anyReader = fc.record({ withPrevious: fc.boolean(), fragment: fc.boolean() })
+  const anyReaders = fc.array(anyReader, { minLength: STREAMS, maxLength: STREAMS })
+  const anyCommands = fc.array(anyFolderCommand, { minLength: 40, maxLength: 120, size: 'max' })
+  let resumptions = 0
+  await fc.assert(
+    fc.asyncProperty(anyReaders, anyCommands, async (readers, commands) => {
+      const world = new World()
+      const writes = ALL_KEYS.map((key) => ({ type: 'put' as const, key, value: 'v' }))
+      await world.run({ type: 'txn', writes })
+      for (const [stream, reader] of readers.entries()) {
+        const options = { ...ALL_CHANGES, ...reader }
+        await world.run({ type: 'watch', stream, id: 0, back: -1, options })
+      }
+      for (const command of commands) await world.run(command)
+      await world.settle()
+      expect([...world.ended, ...world.readings].some(({ hasFailed }) => hasFailed)).toBe(false)
+      resumptions += world.resumptions
+    }),
+    { numRuns: RUNS / 2 },
+  )
+  expect(resumptions).toBeGreaterThan(RUNS / 2)
 })

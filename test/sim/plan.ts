@@ -55,6 +55,8 @@ export interface ClientPlan {
   readonly wanders: boolean
   /** The share of rounds in which it contends for a lock, and cancels and repeats its calls. */
   readonly impatience?: number
+  /** The share of rounds in which one transaction fills or deletes several ranges of keys. */
+  readonly bulk?: number
   /** The rounds to run. All rounds run if this is absent. */
   readonly only?: readonly number[]
 }
@@ -187,7 +189,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const isScripted = profileName === 'overload' || profileName === 'catch-up'
   const quotaBytes = hasUsers || hasScenario || isScripted ? 0 : quotaOf(seed, keys)
   const faults = faultsOf(seed, profile, members, durationMs, busy)
-  return {
+  const plan: Plan = {
     seed,
     profile: profileName,
     members,
@@ -231,6 +233,34 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
         maxUncommittedBytes: draws.pick([200, 2000, 1 << 20]),
       },
     }),
+  }
+  return profileName === 'large-revisions' ? withLargeRevisions(plan) : plan
+}
+
+/**
+ * Lowers the thresholds, so that a few keys make a large revision with one event in each slice.
+ * The watchers read at different speeds, and often give up in the middle of a revision.
+ */
+function withLargeRevisions(plan: Plan): Plan {
+  const { seed, limits, clients } = plan
+  const draws = new SeededRandom(seed, 'large revisions')
+  const keys = 10
+  const small = { listedBytes: 300, sliceBytes: 1, recentRevisions: draws.pick([1, 4]) }
+  const roomy = { totalBytes: 1 << 20, recentBytes: 1 << 20 }
+  return {
+    ...plan,
+    keys,
+    quotaBytes: 0,
+    limits: { ...limits, manyKeys: 1, watch: { ...limits.watch, ...small, ...roomy } },
+    clients: clientsOf(seed, clients.length, 0, false).map((client) => ({ ...client, bulk: 0.5 })),
+    watchers: watchersOf(seed, 4, keys).map((watcher, i) => ({
+      ...watcher,
+      key: undefined,
+      prevKv: i % 2 === 0,
+      fragment: i < 3,
+      readMs: draws.pick([2, 10, 50]),
+      patienceMs: draws.pick([150, 400, 3000]),
+    })),
   }
 }
 

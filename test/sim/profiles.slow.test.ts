@@ -6,7 +6,13 @@
 
 import { describe, expect, test } from 'vitest'
 import { TEST_FACTOR } from '../support/test-factor.ts'
-import { Census, RARE_WITH_LOG_READS, RARE_WITH_SLOW_READS, type Rare } from './report/census.ts'
+import {
+  Census,
+  RARE_WITH_LARGE_REVISIONS,
+  RARE_WITH_LOG_READS,
+  RARE_WITH_SLOW_READS,
+  type Rare,
+} from './report/census.ts'
 import { failure } from './report/failure.ts'
 import type { ProfileName } from './faults/fault-profiles.ts'
 import { planOf } from './plan.ts'
@@ -16,6 +22,15 @@ import { runPlan } from './run.ts'
 const FULL_RUN = 6
 const DURATION_MS = TEST_FACTOR > 1 ? 300_000 : 180_000
 const SCENARIO_MS = 20_000
+const SHORT = [
+  'standby',
+  'undo',
+  'overload',
+  'lasting',
+  'slow-reads',
+  'catch-up',
+  'large-revisions',
+]
 
 /** Events that must occur, which shows that the schedules are not idle. */
 const REACHED: Record<ProfileName, readonly Rare[]> = {
@@ -51,6 +66,7 @@ const REACHED: Record<ProfileName, readonly Rare[]> = {
   elections: ['leader change'],
   'hostile-network': ['message delivered twice', 'message overtaken by later ones'],
   impatient: ['lock granted to a repeated call', 'members changed in parallel'],
+  'large-revisions': RARE_WITH_LARGE_REVISIONS,
   lasting: [
     'served while a fault lasted',
     'member moved while another was away',
@@ -122,10 +138,7 @@ describe.each(Object.keys(REACHED) as ProfileName[])(
   'under the faults of profile %s',
   (profile) => {
     const census = new Census()
-    const isShort = ['standby', 'undo', 'overload', 'lasting', 'slow-reads', 'catch-up'].includes(
-      profile,
-    )
-    const durationMs = isShort ? SCENARIO_MS : DURATION_MS
+    const durationMs = SHORT.includes(profile) ? SCENARIO_MS : DURATION_MS
     // A standby's schedule has one promotion, and only three in ten are forced.
     const seeds = profile === 'standby' && TEST_FACTOR >= FULL_RUN ? 2 * TEST_FACTOR : TEST_FACTOR
 

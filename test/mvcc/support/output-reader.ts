@@ -27,6 +27,11 @@ export class OutputReader {
     this.#stream = stream
   }
 
+  /** The large revision that has been read in part, if any. */
+  get unfinishedRevision(): number | undefined {
+    return this.#response?.output.revision
+  }
+
   /** Does one step. Returns 'busy' inside a large revision, and undefined if there is no output. */
   next(): ReadOutput | 'busy' | 'lost' | undefined {
     if (this.#response !== undefined) return this.#step(this.#response)

@@ -56,6 +56,24 @@ export class RequestMaker {
     return { type: 'compact', revision, physical: true }
   }
 
+  /** Fills or deletes several ranges of keys in one revision, in ascending or descending order. */
+  bulkTxn(): Request {
+    const draws = this.#draws
+    const isFill = draws.chance(0.5)
+    const parts: TxnOperation[][] = []
+    for (let first = 0, end = 0; first < this.#keys; first = end) {
+      end = Math.min(this.#keys, first + draws.between(2, 5))
+      const keys = Array.from({ length: end - first }, (_, i) => `k${first + i}`)
+      const deletion = { type: 'delete', key: keys[0]!, rangeEnd: `${keys.at(-1)}\0` } as const
+      const isPut = isFill || draws.chance(0.2)
+      parts.push(
+        isPut ? keys.map((key) => ({ type: 'put', key, value: this.value() })) : [deletion],
+      )
+    }
+    const success = (draws.chance(0.25) ? parts.toReversed() : parts).flat()
+    return { type: 'txn', compares: [], success, failure: [] }
+  }
+
   make(action: SingleAction): Request {
     const draws = this.#draws
     const key = this.#key()

@@ -283,6 +283,9 @@ export class SimWatcher implements StreamReader {
   }
 
   #giveUp(stream: SimWatchStream): void {
+    const main = [...this.#open.values()].find(({ isMain }) => isMain)
+    if (main?.record?.responses.at(-1)?.fragment === true)
+      this.#context.env.census.count('watch given up inside a revision')
     stream.member.enter(
       'cancel',
       () => stream.goAway(),

@@ -119,7 +119,8 @@ export class SimClient {
   }
 
   async #act(action: Action): Promise<Outcome> {
-    const { impatience } = this.#plan
+    const { impatience, bulk } = this.#plan
+    if (bulk !== undefined && this.#draws.chance(bulk)) return this.#ask(this.#requests.bulkTxn())
     if (impatience !== undefined && this.#draws.chance(impatience)) {
       const value = this.#draws.chance(0.3) ? this.#requests.value() : undefined
       return this.#repeated.contend(this.#newLease(), value)

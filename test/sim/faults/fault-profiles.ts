@@ -408,6 +408,16 @@ export const PROFILES = {
     latenciesMs: [2, 10],
     diskMs: [0.1, 2],
   },
+  /** Most revisions are large, and watchers resume inside them. By name only. */
+  'large-revisions': {
+    share: 0,
+    members: [1, 1, 3],
+    perMinute: { isolate: 3, pause: 2, stop: 1, transfer: 2 },
+    snapshotCounts: [20, 1000],
+    losses: [0],
+    latenciesMs: [0.5, 5],
+    diskMs: [0.1, 2],
+  },
   /** Clients cancel and repeat their calls, and the operator changes members in parallel. */
   impatient: {
     share: 0,

@@ -4,6 +4,29 @@ import type { Mutant } from './mutant.ts'
 
 export const WATCH_MUTANTS: readonly Mutant[] = [
   {
+    name: 'position-in-one-outline',
+    profile: 'large-revisions',
+    bug: 'readers with different outlines of a revision share slices by the index of a run (0.12.0)',
+    file: 'mvcc/event-walk.ts',
+    was: 'this.#cursor = cursorAt(query.outline, position)',
+    is: 'this.#cursor = { run: position.sub, key: position.key }',
+    also: [
+      {
+        file: 'mvcc/event-walk.ts',
+        was: 'this.#found.push({ sub, key,',
+        is: 'this.#found.push({ sub: run, key',
+        uses: ['#visit(run: number, key: Key, index: KeyIndex)'],
+      },
+      {
+        file: 'mvcc/stored-events.ts',
+        was: 'const name = `its name`\n const known = this.#slices.get(name)',
+        is: `const name = [entry.name, position.sub, position.key].join()
+    const known = this.#slices.get(name)`,
+        uses: ['sliceAt(entry: StoredEvents, position: WalkPosition)'],
+      },
+    ],
+  },
+  {
     name: 'watch-goes-back',
     bug: 'a snapshot rewinds a watch to the revision at which it caught up (etcd #15271)',
     file: 'mvcc/watch-hub.ts',

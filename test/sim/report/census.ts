@@ -126,7 +126,11 @@ export const RARE_WITH_LOG_READS = [
   'read of the log that failed',
 ] as const
 
+/** Only the profile `large-revisions` is sure to reach these. */
+export const RARE_WITH_LARGE_REVISIONS = ['watch given up inside a revision'] as const
+
 export type Rare = (
+  | typeof RARE_WITH_LARGE_REVISIONS
   | typeof RARE_WITH_LOG_READS
   | typeof RARE_WITH_SLOW_READS
   | typeof RARE
