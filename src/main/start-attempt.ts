@@ -26,7 +26,7 @@ import {
   restoredHashOf,
   type FoundingWitness,
 } from '../server/bootstrap/founding-witness.ts'
-import { historyCheck } from '../server/bootstrap/lost-history.ts'
+import { historyCheck, STRANGER_REFUSED } from '../server/bootstrap/lost-history.ts'
 import { FOREIGN_FOUNDERS, identityBySettings } from '../server/bootstrap/origin.ts'
 import { PeerGateway } from '../server/cluster/peer-gateway.ts'
 import type { Log } from '../server/monitoring/logger.ts'
@@ -193,6 +193,8 @@ export class StartAttempt {
       pause: () => delay(config.electionTimeoutMs),
       ask: this.#surroundings.newcomers?.ask,
       publishedIn: published,
+      onRefused: (peer) =>
+        this.#log.logger('server').error(STRANGER_REFUSED, { 'remote-peer-id': peer }),
       onLost: (error) => this.#onFatal(error),
     })
     const local = { identity: checkpoint, config, addresses, gateway, witness, observer, vet }

@@ -101,8 +101,8 @@ export interface LocalMember {
   readonly gateway: PeerGateway
   readonly witness: FoundingWitness
   readonly observer: PeerMetrics
-  /** Resolves when a new connection with another member may be used. */
-  readonly vet: (peer: MemberId) => Promise<void>
+  /** Resolves with whether a new connection with another member may be used. */
+  readonly vet: (peer: MemberId) => Promise<boolean>
 }
 
 export const CLOCK: Clock = { nowMs: () => performance.now() }

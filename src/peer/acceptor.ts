@@ -20,7 +20,13 @@ import type { ClosedPeers, PeerLimit } from './closed-peers.ts'
 import { descriptionFrame } from './cluster-query.ts'
 import { PeerConnection } from './connection.ts'
 import { dataFrame } from './frame.ts'
-import { answerFrame, decodeHello, type MemberHello, type HandshakeRefusal } from './handshake.ts'
+import {
+  answerFrame,
+  decodeHello,
+  OTHER_FOUNDING,
+  type MemberHello,
+  type HandshakeRefusal,
+} from './handshake.ts'
 import type { PeerLimits } from './limits.ts'
 import { packNewcomerAnswer, type NewcomerAnswer, type NewcomerQuestion } from './newcomer-codec.ts'
 import { isHttp, type PeerPages, serveHttp, WRONG_PORT } from './peer-http.ts'
@@ -54,8 +60,8 @@ export interface AcceptorOptions extends PeerPages {
   /** For https URLs. */
   readonly tls?: TlsSettings | undefined
   readonly isRemoved: (id: MemberId) => boolean
-  /** The response to a member of this cluster waits for this. */
-  readonly vet?: (peer: MemberId) => Promise<void>
+  /** The response to a member of this cluster waits for this. False closes the connection. */
+  readonly vet?: (peer: MemberId) => Promise<boolean>
   /**
    * Answers a process that is founding a cluster or has lost its data. If absent, it is refused.
    */
@@ -265,7 +271,7 @@ export class Acceptor {
     const { clusterId, vet } = this.#options
     if (vet !== undefined && hello.clusterId === clusterId) {
       this.#linger(connection)
-      await vet(hello.from)
+      if (!(await vet(hello.from))) connection.close(OTHER_FOUNDING)
     }
     if (!connection.isClosed) this.#decide(connection, hello)
   }

@@ -6,7 +6,13 @@ import { reasonOf } from '../base/reason.ts'
 import type { SourceAddress, TlsDialer } from '../tls/tls-dialer.ts'
 import type { ClosedPeers } from './closed-peers.ts'
 import { PeerConnection } from './connection.ts'
-import { decodeAnswer, type Hello, helloFrame, type HandshakeRefusal } from './handshake.ts'
+import {
+  decodeAnswer,
+  type Hello,
+  helloFrame,
+  OTHER_FOUNDING,
+  type HandshakeRefusal,
+} from './handshake.ts'
 import { MAX_HELLO_BYTES, type PeerLimits } from './limits.ts'
 import { peerAddressOf, type PeerAddress } from './peer-address.ts'
 import { UntriedAddresses } from './untried-addresses.ts'
@@ -34,8 +40,8 @@ export interface PeerDialOptions {
   readonly tls?: TlsDialer | undefined
   /** Returns the URLs for the hello of a member that connects from this address. */
   readonly ownUrls?: (localAddress: string | undefined) => readonly string[]
-  /** The hello waits for this. */
-  readonly vet?: (() => Promise<void>) | undefined
+  /** The hello waits for this, and the attempt fails if the result is false. */
+  readonly vet?: (() => Promise<boolean>) | undefined
 }
 
 interface DialAttemptOptions extends PeerDialOptions {
@@ -193,7 +199,9 @@ function exchangeOnce(
       connection.closeOverLimit('peer-handshake', 'the handshake timed out')
     }, limits.handshakeTimeoutMs)
     const frame = helloFrame({ ...hello, ...(ownUrls && { urls: ownUrls(socket.localAddress) }) })
-    void Promise.resolve(vet?.()).then(() => connection.send(frame))
+    void Promise.resolve(vet?.() ?? true).then((isAdmitted) =>
+      isAdmitted ? connection.send(frame) : finish({ ok: false, reason: OTHER_FOUNDING }),
+    )
   })
   return () => {
     isDone = true

@@ -20,6 +20,9 @@ const PROTOCOL_VERSION = 1
 const MAX_URLS = 32
 const MAX_URL_LENGTH = 1024
 
+/** The reason for closing a connection with a member that has failed the check of its history. */
+export const OTHER_FOUNDING = 'the other side belongs to another founding of this cluster'
+
 /**
  * - messages: everything that must never wait
  * - append: MsgApp and MsgProp, which carry entries

@@ -35,7 +35,7 @@ export interface TcpTransportOptions {
   readonly advertiseUrls?: readonly string[]
   readonly events: TransportEvents
   /** Each handshake with a member waits for this, in both directions. */
-  readonly vet?: (peer: MemberId) => Promise<void>
+  readonly vet?: (peer: MemberId) => Promise<boolean>
   /** Describes the cluster to a joining member; undefined while this member does not know it. */
   readonly describeCluster: () => ClusterDescription | undefined
   /** Returns the JSON of `/version`. */

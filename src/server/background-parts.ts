@@ -9,6 +9,7 @@ import { CommitWatch } from './cluster/commit-watch.ts'
 import { KeyMemory } from '../memory/key-memory.ts'
 import { Leadership } from './cluster/leadership.ts'
 import { MemberReports } from './cluster/member-reports.ts'
+import { FoundingTime } from './cluster/founding-time.ts'
 import { MemoryStop } from './cluster/memory-stop.ts'
 import { PeerCalls } from './cluster/peer-calls.ts'
 import { Peers } from './cluster/peers.ts'
@@ -136,7 +137,7 @@ function buildLeadership(
       'its entries are lost': () => commitWatch.isStuck,
     },
     appliedTerm: () => applier.appliedTerm,
-    intakeOf: (id, timeoutMs) => peers.calls.intake(id, timeoutMs),
+    intakeOf: async (id, timeoutMs) => (await peers.calls.ping(id, timeoutMs))?.intake,
     isConnected: (id) => peers.activeSinceMs(id) !== undefined,
     clock,
     logger,
@@ -208,6 +209,7 @@ export function buildBackground(core: Core, input: PartsInput): Background {
     state,
     reads,
     time,
+    foundingTime: new FoundingTime(applier.membership, core.proposer),
     clock,
     logger,
     memberId,

@@ -82,8 +82,11 @@ export function startPeers(parts: ServerParts, options: MemberOptions): void {
       remaining: (lease) => leaseLoop.remainingForMember(lease),
       promote: (memberId) => services.cluster.promote(memberId, SERVER),
       compareState: (point) => stateGuard.compare(point),
-      wallMs: options.wallMs,
-      intake: () => intakeOf(parts, options),
+      ping: () => ({
+        timeMs: Math.floor(options.wallMs()),
+        intake: intakeOf(parts, options),
+        foundedMs: parts.applier.membership.foundedMs,
+      }),
       report: (request) => parts.reports.answer(request),
       readmit: (request) => readmission.readmit(request),
     },

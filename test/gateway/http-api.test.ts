@@ -322,7 +322,7 @@ describe('the other paths', () => {
     const version = async (): Promise<Record<string, string>> =>
       JSON.parse((await fake.request('/version')).body) as Record<string, string>
     expect(await version()).toMatchObject({ etcdcluster: 'not_decided' })
-    fake.membership.setClusterVersion('3.7.0')
+    fake.membership.setClusterVersion({ version: '3.7.0', foundedMs: 0 }, 0)
     expect(await version()).toEqual({
       etcdserver: expect.stringMatching(/^3\.7\.\d+$/) as unknown,
       etcdcluster: '3.7.0',

@@ -1606,32 +1606,41 @@ export function writePlaceTag(buffer: Buffer, end: number, message: PlaceTagInpu
 
 export interface ClusterVersionSet {
   readonly version: string
+  readonly foundedMs: number
 }
 
 export interface ClusterVersionSetInput {
   version?: string | undefined
+  foundedMs?: number | undefined
 }
 
 export function readClusterVersionSet(reader: Reader): ClusterVersionSet {
   let version = ''
+  let foundedMs = 0
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x0a:
         version = reader.string()
         break
+      case 0x10:
+        foundedMs = reader.uint64()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { version }
+  return { version, foundedMs }
 }
 
 export function sizeOfClusterVersionSet(message: ClusterVersionSetInput): number {
-  const { version } = message
+  const { version, foundedMs } = message
   let size = 0
   if (version !== undefined && version.length !== 0) {
     size += 1 + sizeOfString(version)
+  }
+  if (foundedMs !== undefined && foundedMs !== 0) {
+    size += 1 + sizeOfInt(foundedMs)
   }
   return size
 }
@@ -1641,8 +1650,12 @@ export function writeClusterVersionSet(
   end: number,
   message: ClusterVersionSetInput,
 ): number {
-  const { version } = message
+  const { version, foundedMs } = message
   let pos = end
+  if (foundedMs !== undefined && foundedMs !== 0) {
+    pos = writeInt(buffer, pos, foundedMs)
+    buffer[--pos] = 0x10
+  }
   if (version !== undefined && version.length !== 0) {
     pos = writeString(buffer, pos, version)
     buffer[--pos] = 0x0a
@@ -2127,16 +2140,19 @@ export function encodePeerResponse(message: PeerResponseInput): Uint8Array {
 export interface Ping {
   readonly timeMs: number
   readonly intake: Intake | undefined
+  readonly foundedMs: number
 }
 
 export interface PingInput {
   timeMs?: number | undefined
   intake?: IntakeInput | undefined
+  foundedMs?: number | undefined
 }
 
 export function readPing(reader: Reader): Ping {
   let timeMs = 0
   let intake: Intake | undefined
+  let foundedMs = 0
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2149,15 +2165,18 @@ export function readPing(reader: Reader): Ping {
         reader.leave(outer)
         break
       }
+      case 0x20:
+        foundedMs = reader.uint64()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { timeMs, intake }
+  return { timeMs, intake, foundedMs }
 }
 
 export function sizeOfPing(message: PingInput): number {
-  const { timeMs, intake } = message
+  const { timeMs, intake, foundedMs } = message
   let size = 0
   if (timeMs !== undefined && timeMs !== 0) {
     size += 1 + sizeOfInt(timeMs)
@@ -2165,12 +2184,19 @@ export function sizeOfPing(message: PingInput): number {
   if (intake !== undefined) {
     size += 1 + sizeOfDelimited(sizeOfIntake(intake))
   }
+  if (foundedMs !== undefined && foundedMs !== 0) {
+    size += 1 + sizeOfInt(foundedMs)
+  }
   return size
 }
 
 export function writePing(buffer: Buffer, end: number, message: PingInput): number {
-  const { timeMs, intake } = message
+  const { timeMs, intake, foundedMs } = message
   let pos = end
+  if (foundedMs !== undefined && foundedMs !== 0) {
+    pos = writeInt(buffer, pos, foundedMs)
+    buffer[--pos] = 0x20
+  }
   if (intake !== undefined) {
     {
       const start = writeIntake(buffer, pos, intake)

@@ -84,7 +84,7 @@ function execute(
     case 'memberAttributes':
       return publish(state, request.value)
     case 'clusterVersion':
-      state.membership.setClusterVersion(request.value.version, timeMs)
+      state.membership.setClusterVersion(request.value, timeMs)
       return done(state, {})
     case 'standby':
       return changeStandby(state, request.value, entry)

@@ -28,8 +28,7 @@ export function setFirstVersion(membership: Membership, entries: readonly Entry[
     if (membership.clusterVersion !== '') return
     if (entry.type !== 'EntryNormal') continue
     const { request, timeMs } = requestOf(entry)
-    if (request?.case === 'clusterVersion')
-      membership.setClusterVersion(request.value.version, timeMs)
+    if (request?.case === 'clusterVersion') membership.setClusterVersion(request.value, timeMs)
   }
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { assert } from '../../base/assert.ts'
+import type { ClusterVersionSet } from '../../codec/generated/quoratepb.ts'
 import type { MemberId } from '../../raft/types.ts'
 import type { ErrorName } from '../errors.ts'
 
@@ -21,7 +22,7 @@ export interface MembershipState {
   readonly removed: readonly MemberId[]
   /** "3.6.0", or empty until the leader has decided it. */
   readonly clusterVersion: string
-  /** The time of the entry that first set the version. Release 0.11.0 drops it. */
+  /** The time of the entry that first set the version. Absent if the member does not know it. */
   readonly foundedMs?: number
 }
 
@@ -143,8 +144,9 @@ export class Membership {
     this.#notify()
   }
 
-  setClusterVersion(version: string, timeMs = 0): void {
-    if (this.#clusterVersion === '') this.#foundedMs = timeMs
+  /** The first such entry's own time is the founding time. A later one may repeat that time. */
+  setClusterVersion({ version, foundedMs }: ClusterVersionSet, timeMs: number): void {
+    this.#foundedMs ||= this.#clusterVersion === '' ? timeMs : foundedMs
     this.#clusterVersion = version
   }
 

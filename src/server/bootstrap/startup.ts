@@ -138,7 +138,7 @@ export class Startup {
       value: { memberId, name, clientUrls, place: undefined },
     })
     if (minorOf(membership.clusterVersion) < minorOf(CLUSTER_VERSION)) {
-      const value = { version: CLUSTER_VERSION }
+      const value = { version: CLUSTER_VERSION, foundedMs: 0 }
       await this.#proposeUntilApplied({ case: 'clusterVersion', value })
     }
     logger.info('enabled capabilities for version', {

@@ -20,7 +20,7 @@ const UNHEALTHY_AFTER = 30
 
 export interface CommitWatchPorts {
   readonly raftNode: RaftNode
-  readonly calls: Pick<PeerCalls, 'intake'>
+  readonly calls: Pick<PeerCalls, 'ping'>
   readonly electionTimeoutMs: number
 }
 
@@ -89,8 +89,8 @@ export class CommitWatch {
       if (id === raftNode.memberId || match === lastIndex || hasAdvanced) onWorking()
       else if (state === 'StateSnapshot') onWorking()
       else {
-        const asked = calls.intake(id, STUCK_AFTER * electionTimeoutMs).then((intake) => {
-          if (intake?.isBusy === true) onWorking()
+        const asked = calls.ping(id, STUCK_AFTER * electionTimeoutMs).then((ping) => {
+          if (ping?.intake?.isBusy === true) onWorking()
         })
         inBackground('the check of a follower', asked)
       }

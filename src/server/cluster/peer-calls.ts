@@ -13,11 +13,11 @@ import {
   decodePeerResponse,
   encodePeerRequest,
   encodePeerResponse,
-  type Intake,
   type MemberReport,
   type PeerRequestInput,
   type PeerResponse,
   type PeerResponseInput,
+  type Ping,
   type ReportRequest,
 } from '../../codec/generated/quoratepb.ts'
 import type { HashVerdict } from './corruption-check.ts'
@@ -39,8 +39,7 @@ export interface PeerHandlers {
   readonly remaining: (lease: bigint) => Promise<RemainderOutcome>
   readonly promote: (memberId: MemberId) => Promise<PromoteOutcome>
   readonly compareState: (asked: StatePoint) => Promise<HashVerdict>
-  readonly wallMs: () => number
-  readonly intake: () => Intake
+  readonly ping: () => Ping
   readonly report: (request: ReportRequest) => Promise<MemberReport>
   /** Called by a process that has lost its data and is no longer a member. */
   readonly readmit: (request: ReadmissionQuestion) => Promise<NewcomerAnswer>
@@ -99,18 +98,12 @@ export class PeerCalls {
     return hash === asked.hash ? { verdict: 'equal' } : { verdict: 'differs', hash }
   }
 
-  /** Returns the member's wall clock, or undefined if it does not respond. */
-  async wallTime(member: MemberId): Promise<number | undefined> {
-    const answer = await this.#ask(member, { case: 'ping', value: {} })
-    if (answer?.ok !== true || answer.response?.case !== 'ping') return undefined
-    return answer.response.value.timeMs
-  }
-
   /** Returns undefined if the member does not respond. */
-  async intake(member: MemberId, timeoutMs: number): Promise<Intake | undefined> {
+  async ping(member: MemberId, timeoutMs?: number): Promise<Ping | undefined> {
     const answer = await this.#ask(member, { case: 'ping', value: {} }, timeoutMs)
-    if (answer?.ok !== true || answer.response?.case !== 'ping') return undefined
-    return answer.response.value.intake
+    return answer?.ok === true && answer.response?.case === 'ping'
+      ? answer.response.value
+      : undefined
   }
 
   async report(member: MemberId, value: ReportRequest): Promise<MemberReport | undefined> {
@@ -193,10 +186,7 @@ export async function handlePeerCall(
       return answered({ case: 'stateHash', value: { ...asked, hash } })
     }
     case 'ping':
-      return answered({
-        case: 'ping',
-        value: { timeMs: Math.floor(answers.wallMs()), intake: answers.intake() },
-      })
+      return answered({ case: 'ping', value: answers.ping() })
     case 'report':
       return answered({ case: 'report', value: await answers.report(request.value) })
     case undefined:

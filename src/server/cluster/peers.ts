@@ -22,6 +22,7 @@ import { confChangeOf } from '../apply/log-entry.ts'
 import { membershipAtEnd } from '../apply/log-membership.ts'
 import type { ClusterMember, Membership } from '../apply/membership.ts'
 import type { ClusterTime } from './cluster-time.ts'
+import type { FoundingTime } from './founding-time.ts'
 import { handlePeerCall, type PeerCalls, type PeerHandlers } from './peer-calls.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
 import type { Measure } from '../monitoring/measure.ts'
@@ -48,6 +49,7 @@ export interface PeersPorts {
   readonly reads: SlicedReads
   readonly clock: Clock
   readonly time: ClusterTime
+  readonly foundingTime: FoundingTime
   readonly logger: Logger
   /** Measures the time to read a snapshot for another member. */
   readonly measureSnapshot: Measure
@@ -199,12 +201,16 @@ export class Peers implements TransportEvents {
     this.#sender.tick()
     this.#endFarewells()
     for (const id of this.#exited) if (this.activeSinceMs(id) !== undefined) this.#exited.delete(id)
-    const { applier, memberId, raftNode, time } = this.#ports
+    const { applier, memberId, raftNode, time, foundingTime } = this.#ports
     if (nameOfLast(raftNode.unappliedConfChanges) !== this.#lastChange) this.updateMembers()
     time.tick({
       ids: applier.membership.members.flatMap(({ id }) => (id === memberId ? [] : [id])),
       isConnected: (id) => this.activeSinceMs(id) !== undefined,
-      read: (id) => this.calls.wallTime(id),
+      read: async (id) => {
+        const ping = await this.calls.ping(id)
+        if (ping !== undefined) foundingTime.onReported(ping.foundedMs)
+        return ping?.timeMs
+      },
     })
   }
 

@@ -400,7 +400,7 @@ describe('membership', () => {
 
   test('replicates the cluster version', async () => {
     const log = await Log.start()
-    log.apply({ case: 'clusterVersion', value: { version: '3.6.0' } })
+    log.apply({ case: 'clusterVersion', value: { version: '3.6.0', foundedMs: 0 } })
     expect(log.member.applier.membership.clusterVersion).toBe('3.6.0')
     expect(log.member.applier.checkpoint().membership.clusterVersion).toBe('3.6.0')
   })

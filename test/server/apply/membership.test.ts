@@ -114,7 +114,7 @@ describe('membership', () => {
     membership.apply(addLearner('b'))
     membership.publish('a', '1', [])
     membership.publish('unknown', '1', [])
-    membership.setClusterVersion('3.6.0')
+    membership.setClusterVersion({ version: '3.6.0', foundedMs: 0 }, 0)
     membership.apply(remove('b'))
     membership.adopt(after(addVoter('z')).state())
     expect(seen).toEqual([
@@ -125,9 +125,21 @@ describe('membership', () => {
     ])
   })
 
+  test('takes its founding time from the first version, or from a later entry if it lacks one', () => {
+    const founded = after(addVoter('a'))
+    founded.setClusterVersion({ version: '3.6.0', foundedMs: 0 }, 5)
+    const upgraded = new Membership('c1', { ...founded.state(), foundedMs: 0 })
+    for (const one of [founded, upgraded])
+      one.setClusterVersion({ version: '3.7.0', foundedMs: 0 }, 6)
+    expect([founded.foundedMs, upgraded.foundedMs]).toEqual([5, 0])
+    for (const one of [founded, upgraded])
+      one.setClusterVersion({ version: '3.7.0', foundedMs: 5 }, 7)
+    expect([founded.foundedMs, upgraded.foundedMs]).toEqual([5, 5])
+  })
+
   test('adopting a state discards the previous one', () => {
     const membership = after(addVoter('a'), addVoter('b'), remove('b'))
-    membership.setClusterVersion('3.5.0')
+    membership.setClusterVersion({ version: '3.5.0', foundedMs: 0 }, 0)
     const other = after(addVoter('c'), addVoter('d'), remove('d')).state()
     membership.adopt(other)
     expect(membership.state()).toEqual(other)
@@ -144,7 +156,7 @@ describe('membership', () => {
   test('the constructor restores a saved state exactly', () => {
     const membership = after(addVoter('a'), addVoter('b'), remove('b'))
     membership.publish('a', 'one', ['http://c:1'])
-    membership.setClusterVersion('3.6.0')
+    membership.setClusterVersion({ version: '3.6.0', foundedMs: 0 }, 0)
     const state = membership.state()
     expect(new Membership('c1', state).state()).toEqual(state)
     expect(state).toMatchObject({

@@ -22,8 +22,7 @@ const NOBODY: PeerHandlers = {
   compareState: UNUSED,
   report: UNUSED,
   readmit: UNUSED,
-  wallMs: () => 0,
-  intake: () => ({ isBelowLowWater: true, isBusy: false }),
+  ping: UNUSED,
 }
 
 /** Returns the peer calls of a member whose peer responds like this. */

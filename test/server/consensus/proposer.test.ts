@@ -377,7 +377,11 @@ describe('a proposal that is in no log', () => {
     proposer.retryHeld()
     expect(sink.proposed).toHaveLength(1)
     expect(await isSettled(waiting)).toBe(false)
-    void proposer.propose({ case: 'clusterVersion', value: { version: '3.6.0' } }, SERVER, 'upkeep')
+    void proposer.propose(
+      { case: 'clusterVersion', value: { version: '3.6.0', foundedMs: 0 } },
+      SERVER,
+      'upkeep',
+    )
     expect(sink.proposed).toHaveLength(2)
     sink.isFull = false
     proposer.retryHeld()
@@ -473,7 +477,11 @@ describe('a proposal that is in no log', () => {
 test('installing a snapshot fails only the upkeep proposals that it may contain', async () => {
   const { sink, proposer } = setUp()
   const upkeep = (): Promise<Outcome<object>> =>
-    proposer.propose({ case: 'clusterVersion', value: { version: '3.6.0' } }, SERVER, 'upkeep')
+    proposer.propose(
+      { case: 'clusterVersion', value: { version: '3.6.0', foundedMs: 0 } },
+      SERVER,
+      'upkeep',
+    )
   const [proposed, client] = [upkeep(), put(proposer)]
   sink.error = 'no-leader'
   const held = upkeep()

@@ -35,6 +35,28 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    name: 'diverged-with-a-majority',
+    bug: 'a healthy leader exits when a lagging member has another founding time (0.12.0)',
+    file: 'server/bootstrap/lost-history.ts',
+    was: 'if (await isKnownToMajority(self, own, ports.query))',
+    is: 'if (false as boolean)',
+    test: {
+      file: 'server/bootstrap/lost-history.test.ts',
+      name: 'a member that a majority knows never exits',
+    },
+  },
+  {
+    name: 'founding-time-by-replay-only',
+    bug: 'a member that replays an old log gets a founding time that the others lack (0.12.0)',
+    file: 'server/cluster/peers.ts',
+    was: 'foundingTime.onReported(ping.foundedMs)',
+    is: 'void foundingTime',
+    test: {
+      file: 'fixtures/joining.process.test.ts',
+      name: 'members that join by replay and by snapshot reach the state of',
+    },
+  },
+  {
     name: 'update-promotes',
     profile: 'churn',
     bug: 'an address update promotes a learner (etcd PR 21736)',

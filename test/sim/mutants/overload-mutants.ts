@@ -85,7 +85,7 @@ export const OVERLOAD_MUTANTS: readonly Mutant[] = [
     name: 'resigns-for-slow-followers',
     bug: 'a leader resigns while its followers are writing its entries',
     file: 'server/cluster/commit-watch.ts',
-    was: 'intake?.isBusy === true',
+    was: 'ping?.intake?.isBusy === true',
     is: 'false',
     profile: 'overload',
   },
