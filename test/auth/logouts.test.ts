@@ -1,5 +1,12 @@
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { CLOCK_MARGIN_MS, Logouts, LOGOUTS_MAX, USER_LOGOUTS_MAX } from '../../src/auth/logouts.ts'
+import {
+  CLOCK_MARGIN_MS,
+  Logouts,
+  LOGOUTS_MAX,
+  USER_LOGOUTS_MAX,
+  type Logout,
+} from '../../src/auth/logouts.ts'
 
 const END_MS = 1000
 
@@ -34,4 +41,65 @@ test('a snapshot from a release without logouts does not undo them', () => {
   const logouts = new Logouts([logout('a')])
   logouts.adopt(undefined)
   expect(logouts.has('a')).toBe(true)
+})
+
+test('a logout looks at only a few of the stored ones, whether it is admitted or refused', () => {
+  const seen = new Set<object>()
+  const spy: ProxyHandler<Logout> = {
+    get(target, field: keyof Logout) {
+      seen.add(target)
+      return target[field]
+    },
+  }
+  const userOf = (i: number): string => (i < USER_LOGOUTS_MAX ? 'ann' : String(i))
+  const stored = Array.from({ length: LOGOUTS_MAX - 1 }, (_, i) => logout(`old ${i}`, userOf(i)))
+  const logouts = new Logouts(stored.map((one) => new Proxy(one, spy)))
+  seen.clear()
+  expect(['ann', 'bob', 'eve'].map((user) => admits(logouts, user, user))).toEqual([
+    false,
+    true,
+    false,
+  ])
+  expect(seen.size).toBeLessThan(10)
+})
+
+/** The rule of release 0.12.0. Members of both releases must reach the same list. */
+function listAfter(list: readonly Logout[], added: Logout, timeMs: number): readonly Logout[] {
+  const needed = list.filter(({ expiresMs }) => timeMs - CLOCK_MARGIN_MS < expiresMs)
+  const own = needed.filter(({ user }) => user === added.user)
+  const isFull = needed.length >= LOGOUTS_MAX || own.length >= USER_LOGOUTS_MAX
+  return isFull || list.some(({ tokenId }) => tokenId === added.tokenId) ? list : [...needed, added]
+}
+
+test('any log gives the list of release 0.12.0, in its order, even if time goes back', () => {
+  const step = fc.record({
+    id: fc.nat(15),
+    user: fc.constantFrom('0', '1', 'new'),
+    expiresMs: fc.nat(8),
+    pastMs: fc.integer({ min: -2, max: 8 }),
+  })
+  // Each user is at its limit, or one short of it, and a few of its logouts end early.
+  const nearlyFull = (users: number): Logout[] =>
+    Array.from({ length: users * USER_LOGOUTS_MAX - 1 }, (_, i) => ({
+      tokenId: String(i),
+      user: String(i % users),
+      expiresMs: i < 8 ? 8 - i : END_MS,
+    }))
+  const starts = [2, LOGOUTS_MAX / USER_LOGOUTS_MAX].map(nearlyFull)
+  const law = fc.property(fc.nat(1), fc.array(step, { minLength: 10 }), (start, steps) => {
+    let expected: readonly Logout[] = starts[start]!
+    const logouts = new Logouts(expected)
+    for (const { id, user, expiresMs, pastMs } of steps) {
+      const added = { tokenId: id < 4 ? String(id) : `new ${id}`, user, expiresMs }
+      const timeMs = CLOCK_MARGIN_MS + pastMs
+      const [earlier, { length }] = [logouts.list, expected]
+      // Only one member asks this, with its own clock, so it must change nothing.
+      logouts.hasRoom(user, timeMs + END_MS)
+      logouts.add(added, timeMs)
+      expected = listAfter(expected, added, timeMs)
+      expect([earlier.length, logouts.list.length]).toEqual([length, expected.length])
+    }
+    expect(JSON.stringify(logouts.list) === JSON.stringify(expected)).toBe(true)
+  })
+  fc.assert(law, { numRuns: 40 })
 })
