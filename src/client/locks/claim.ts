@@ -23,6 +23,8 @@ import { KeyDeletions } from './key-deletions.ts'
 import { createdAt, limitOf, ownerRequest, predecessorRequest, queueRange } from './wait-queue.ts'
 
 const KEY_GONE = 'its key was deleted'
+/** Bounds a waiter's watches. With more keys to follow, it watches the whole queue instead. */
+const WATCHED_KEYS_MAX = 64
 
 /** All claims of a client share these. */
 export interface ClaimParts extends KeptLeaseParts {
@@ -96,7 +98,7 @@ export class Claim {
     this.#limit = value ? limitOf({ value }) : 1
     let position = await this.#persist(() => this.#join(value), onBreak, patience)
     void this.#monitor(position.revision)
-    if (!this.#holdsAt(position)) {
+    if (!this.#mayHold(position.ahead)) {
       patience?.throwIfAborted()
       const turn = this.#persist(() => this.#awaitTurn(), onBreak)
       position = await unlessAborted(turn, patience)
@@ -140,25 +142,38 @@ export class Claim {
     return this.#limit === 1 ? position : this.#readPosition()
   }
 
-  /** Without a limit, it watches only the predecessor, so that a release wakes one waiter. */
   async #awaitTurn(): Promise<Position> {
     for (;;) {
       const position = await this.#readPosition()
-      const [nearest] = position.ahead
-      if (nearest === undefined || this.#holdsAt(position)) return position
-      const keys = this.#limit === 1 ? { key: nearest.key } : queueRange(this.#name)
-      await this.#parts.deletions.next(keys, position.revision, this.lease.signal)
+      if (this.#mayHold(position.ahead)) return position
+      await this.#awaitDeletions(position)
     }
   }
 
+  /** Waits, without a read, until the claims in `ahead` no longer keep this one from the lock. */
+  #awaitDeletions({ ahead, revision }: Position): Promise<void> {
+    const isShort = ahead.length <= WATCHED_KEYS_MAX
+    const ranges = isShort ? ahead.map(({ key }) => ({ key })) : [queueRange(this.#name)]
+    let left = ahead
+    return this.#parts.deletions.next(ranges, revision, this.lease.signal, (deleted) => {
+      left = left.filter(({ key }) => key !== deleted)
+      return this.#mayHold(left)
+    })
+  }
+
+  /**
+   * Reads the nearest `2 * limit - 1` claims ahead. At least `limit` of them must leave before the
+   * next read, so a release causes fewer than two reads on average, however long the queue is.
+   */
   async #readPosition(): Promise<Position> {
     const { key, token } = this
-    const success = [read({ key }), read(predecessorRequest(this.#name, token, this.#limit))]
+    const ahead = predecessorRequest(this.#name, token, 2 * this.#limit - 1)
+    const success = [read({ key }), read(ahead)]
     return this.#positionIn(await this.#txn({ compare: [createdAt(key, token)], success }))
   }
 
   /** etcd's own clients know no limit, so such a client in the queue must get the lock alone. */
-  #holdsAt({ ahead }: Position): boolean {
+  #mayHold(ahead: readonly KeyValue[]): boolean {
     return ahead.length < this.#limit && ahead.every((one) => limitOf(one) === this.#limit)
   }
 
@@ -167,7 +182,7 @@ export class Claim {
     try {
       await this.#persist(async (failures) => {
         const revision = failures === 0 ? joinedRevision : await this.#readOwnKey()
-        await this.#parts.deletions.next({ key: this.key }, revision, this.lease.signal)
+        await this.#parts.deletions.next([{ key: this.key }], revision, this.lease.signal)
       })
       this.lease.distrust(KEY_GONE)
     } catch (error) {

@@ -5,6 +5,7 @@
 
 import type { Key } from '../../base/key.ts'
 import * as pb from '../../codec/generated/etcdserverpb.ts'
+import { decodeKeyValue } from '../../codec/generated/mvccpb.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { CallError } from '../transport/client-call.ts'
 import type { EtcdClient } from '../etcd-client.ts'
@@ -18,7 +19,7 @@ const ONLY_DELETIONS = [pb.WatchCreateRequest_FilterType.NOPUT]
 const NO_WATCH = -1n
 
 interface Wait {
-  readonly resolve: () => void
+  readonly onDeleted: (key: Key) => void
   readonly reject: (error: unknown) => void
 }
 
@@ -37,29 +38,35 @@ export class KeyDeletions {
   }
 
   /**
-   * Resolves when one of the keys is deleted after `revision`. If it rejects, a deletion may have
-   * been missed, so read the key before you wait again.
+   * Resolves when a key in one of the ranges is deleted after `revision`, and `isEnough` returns
+   * true for it. If it rejects, a deletion may have been missed, so read before you wait again.
    */
   async next(
-    keys: { key: Key; rangeEnd?: Key },
+    ranges: readonly { key: Key; rangeEnd?: Key }[],
     revision: number,
     signal: AbortSignal,
+    isEnough: (deleted: Key) => boolean = () => true,
   ): Promise<void> {
     signal.throwIfAborted()
     const stream = (this.#stream ??= this.#open())
-    const watchId = ++this.#lastId
-    const deleted = new Promise<void>((resolve, reject) => {
-      stream.waits.set(watchId, { resolve, reject })
-    })
-    // Unlike a resumed watch, it starts at the next revision: etcd serves the past only every 100
+    // Unlike a resumed watch, these start at the next revision: etcd serves the past only every 100
     // ms.
-    const watch = { ...keys, watchId, startRevision: revision + 1, filters: ONLY_DELETIONS }
-    send(stream, { case: 'createRequest', value: watch })
+    const options = { startRevision: revision + 1, filters: ONLY_DELETIONS }
+    const watches = ranges.map((range) => ({ ...range, ...options, watchId: ++this.#lastId }))
+    const deleted = new Promise<void>((resolve, reject) => {
+      const onDeleted = (key: Key): void => {
+        if (isEnough(key)) resolve()
+      }
+      for (const { watchId } of watches) stream.waits.set(watchId, { onDeleted, reject })
+    })
+    for (const value of watches) send(stream, { case: 'createRequest', value })
     try {
       await unlessAborted(deleted, signal)
     } finally {
-      stream.waits.delete(watchId)
-      if (this.#stream === stream) send(stream, { case: 'cancelRequest', value: { watchId } })
+      for (const { watchId } of watches) {
+        stream.waits.delete(watchId)
+        if (this.#stream === stream) send(stream, { case: 'cancelRequest', value: { watchId } })
+      }
     }
   }
 
@@ -77,7 +84,7 @@ export class KeyDeletions {
     const open = await call
     for await (const response of open.answers()) {
       const wait = waits.get(response.watchId)
-      if (response.events.length > 0) wait?.resolve()
+      for (const { kv } of response.events) if (kv) wait?.onDeleted(decodeKeyValue(kv).key)
       const isRefused = response.canceled && (wait !== undefined || response.watchId === NO_WATCH)
       if (!isRefused) continue
       // A stream keeps the token that it was opened with, so all waits move to a new one.
