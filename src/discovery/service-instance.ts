@@ -77,6 +77,16 @@ export function keyOfInstance(service: string, id: string, zone: string): string
   return keyOfName(name)
 }
 
+/**
+ * Returns the key that a registration takes for the id at the end of `key`. A program that writes
+ * its own entry uses the id itself, such as `10.0.0.1`, where a registration uses `10-0-0-1`.
+ */
+export function registeredKeyOf(key: Key): Key {
+  const start = key.lastIndexOf('/') + 1
+  const label = labelOf(decodeUtf8(key.slice(start) as Key)).toLowerCase()
+  return (key.slice(0, start) + label) as Key
+}
+
 /** Turns any id into one label. A hash keeps ids distinct when more than dots are replaced. */
 function labelOf(id: string): string {
   const label = readHostName(id.replaceAll('.', '-'))

@@ -16,6 +16,7 @@ import {
   nameOfInstance,
   rangeOfChecks,
   rangeOfScope,
+  registeredKeyOf,
   type InstanceName,
   type ServiceInstance,
   type ServiceScope,
@@ -115,7 +116,7 @@ export async function listServices(
   // Read every scope at the same revision, so that a watch can continue from it.
   for (const scope of scopes) all.push(await readScope(read, scope, all[0]?.revision))
   const isWanted = havingTags(wanted)
-  const disabled = all.flatMap((one) => [...one.disabled.values()]).filter(isWanted)
+  const disabled = all.flatMap((one) => withoutSpareMarks(one.disabled)).filter(isWanted)
   return {
     revision: all[0]?.revision ?? 0,
     ...(datacenters && { datacenters }),
@@ -123,6 +124,19 @@ export async function listServices(
     failing: all.flatMap((one) => [...one.failing.values()]).filter(isWanted),
     ...(disabled.length > 0 && { disabled }),
   }
+}
+
+/**
+ * An id that was disabled before it had an entry has a mark under each key that it may take. Lists
+ * it once: under the key that it has taken, or else under that of a registration.
+ */
+function withoutSpareMarks(disabled: ScopeContents['disabled']): DisabledInstance[] {
+  const all = [...disabled].map(([key, one]) => ({ key, one, ownKey: registeredKeyOf(key) }))
+  const taken = new Set(all.flatMap(({ one, ownKey }) => (one.host === undefined ? [] : ownKey)))
+  return all.flatMap(({ key, one, ownKey }) => {
+    const isSpare = taken.has(ownKey) || (key !== ownKey && disabled.has(ownKey))
+    return one.host === undefined && isSpare ? [] : one
+  })
 }
 
 /** Reads at the newest revision if `at` is 0. */

@@ -2,7 +2,7 @@
 
 import { hostname, userInfo } from 'node:os'
 import { keyFromText, keyToBytes, type Key } from '../../base/key.ts'
-import { markKeyOf } from '../../base/mark-keys.ts'
+import { isMarkKey, markKeyOf } from '../../base/mark-keys.ts'
 import { hasCode } from '../../client/transport/client-call.ts'
 import { ClientError } from '../../client/errors/client-error.ts'
 import type { ClientOptions, EtcdClient } from '../../client/etcd-client.ts'
@@ -11,7 +11,12 @@ import * as pb from '../../codec/generated/etcdserverpb.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { REASON_LENGTH_MAX } from '../disabled-marks.ts'
 import { isBelow } from '../dns-name.ts'
-import { keyOfInstance, nameOfInstance, type ServiceScope } from '../service-instance.ts'
+import {
+  keyOfInstance,
+  nameOfInstance,
+  registeredKeyOf,
+  type ServiceScope,
+} from '../service-instance.ts'
 import { readDatacenters, readerIn, readScope, type ScopeContents } from '../service-listing.ts'
 import { deleteSurplusMarks } from './stale-marks.ts'
 
@@ -36,10 +41,10 @@ export interface Disabling {
 }
 
 interface Found extends ScopeContents {
-  /** The key under which the instance would register. */
-  readonly ownKey: Key
-  /** The instance's keys. There are several if they differ only in case. */
+  /** The keys of the instance's entries and marks. Empty if it has neither. */
   readonly keys: readonly Key[]
+  /** The keys that the instance may take. Empty once it is registered. */
+  readonly futureKeys: readonly Key[]
   /** The keys of the service's other instances that are in rotation. */
   readonly others: readonly Key[]
   /** Whether the service has any registered instance, in rotation or not. */
@@ -96,10 +101,11 @@ export class Rotation {
 
   /** Resolves with false if another instance has left the rotation since it was found. */
   async #mark(found: Found, { by, reason, ttl }: Disabling): Promise<boolean> {
-    const { keys, ownKey, others, disabled, revision } = found
-    const marked = keys.length > 0 ? keys : [ownKey]
+    const { keys, futureKeys, others, disabled, revision } = found
+    const marked = [...new Set([...keys, ...futureKeys])]
+    const earlier = keys.map((key) => disabled.get(key)?.disabled).find(Boolean)
     // Without a new reason, the existing mark says more than a new one would.
-    const kept = reason === '' ? disabled.get(marked[0] ?? ownKey)?.disabled : undefined
+    const kept = reason === '' ? earlier : undefined
     const lease = ttl === undefined ? undefined : await this.#client.lease.leaseGrant({ ttl })
     const until = lease && new Date(Date.now() + lease.ttl * 1000)
     const value = Buffer.from(JSON.stringify({ by, reason, since: new Date(), ...kept, until }))
@@ -150,13 +156,15 @@ export class Rotation {
     const all = [...instances, ...failing, ...disabled].filter(
       ([, one]) => one.service === own?.service,
     )
-    const withId = (wanted?: string): Key[] =>
-      all.flatMap(([key, one]) => (one.id === wanted ? key : []))
-    const listed = withId(id.toLowerCase())
-    const keys = listed.length > 0 ? listed : withId(own?.id)
+    const registered = all.filter(([, one]) => one.host !== undefined)
+    const listed = keysWithId(registered, id.toLowerCase())
+    const entries = listed.length > 0 ? listed : keysWithId(registered, own?.id)
+    const ownKeys = new Set([ownKey, ...keysWithId(all, id.toLowerCase()).map(registeredKeyOf)])
+    const gone = all.flatMap(([key, one]) => (one.host === undefined ? key : []))
+    const keys = [...entries, ...gone.filter((key) => ownKeys.has(registeredKeyOf(key)))]
+    const futureKeys = entries.length > 0 ? [] : possibleKeys(ownKey, id)
     const others = all.flatMap(([key]) => (instances.has(key) && !keys.includes(key) ? key : []))
-    const isServiceKnown = all.some(([, one]) => one.host !== undefined)
-    return { ...contents, ownKey, keys, others, isServiceKnown }
+    return { ...contents, keys, futureKeys, others, isServiceKnown: registered.length > 0 }
   }
 
   /**
@@ -200,6 +208,17 @@ export class Rotation {
     const { GREATER, LESS } = pb.Compare_CompareResult
     return [compare(key, GREATER, 0), compare(markKeyOf(key), LESS, revision + 1)]
   }
+}
+
+/** There are several if they differ only in case. */
+function keysWithId(all: readonly (readonly [Key, { readonly id: string }])[], id?: string): Key[] {
+  return all.flatMap(([key, one]) => (one.id === id ? key : []))
+}
+
+/** Returns the key of a registration, and that of an entry which a program writes under the id. */
+function possibleKeys(ownKey: Key, id: string): Key[] {
+  const written = (ownKey.slice(0, ownKey.lastIndexOf('/') + 1) + keyFromText(id)) as Key
+  return id.includes('/') || isMarkKey(written) ? [ownKey] : [ownKey, written]
 }
 
 function ifDenied<Result>(fallback: () => Result): (error: unknown) => Result {

@@ -184,6 +184,47 @@ describe('a disabled instance', () => {
     expect((await quorate('service', 'enable', 'next/a-b')).code).toBe(1)
   })
 
+  test.each(['192.0.2.9:80', '192.0.2.9', 'Node-A', 'Büro'])(
+    'stays out when a program later writes its own entry under the id %s',
+    async (id) => {
+      const name = `own${id.length}`
+      const disabledIds = async () => (await get(`?name=${name}`)).disabled?.map((one) => one.id)
+      await register(name, 2)
+      await ok('service', 'disable', `${name}/${id}`, '--force')
+      expect(await disabledIds()).toHaveLength(1)
+      await ok('put', folderOf(name) + id, '{"host":"192.0.2.9","port":1}')
+      await expectEverywhere(name, [2])
+      expect(await disabledIds()).toEqual([id.toLowerCase()])
+      await ok('service', 'enable', `${name}/${id}`)
+      expect((await resolver.resolve4(`${name}.skydns.local`)).toSorted()).toEqual([
+        '10.0.0.1',
+        '192.0.2.9',
+      ])
+      expect(await ok('get', folderOf(name), '--prefix', '--keys-only')).not.toContain('.disabled')
+    },
+  )
+
+  test('is enabled under the id that it was disabled with, after it has registered', async () => {
+    await ok('service', 'disable', 'late/192.0.2.9:80', '--force')
+    await register('late', 1, { id: '192.0.2.9:80' })
+    await expectEverywhere('late', [])
+    expect((await get('?name=late')).disabled).toMatchObject([{ port: 1 }])
+    await ok('service', 'enable', 'late/192.0.2.9:80')
+    await expectEverywhere('late', [1])
+    expect((await get('?name=late')).disabled).toBeUndefined()
+  })
+
+  test('leaves another instance in rotation whose id has the same DNS label', async () => {
+    await register('alike', 1, { id: 'a-b' })
+    await ok('put', `${folderOf('alike')}a.b`, '{"host":"192.0.2.9","port":2}')
+    await ok('service', 'disable', 'alike/a.b')
+    await expectEverywhere('alike', [1])
+    await ok('service', 'disable', 'alike/a-b', '--force')
+    expect((await get('?name=alike')).disabled).toHaveLength(2)
+    await ok('service', 'enable', 'alike/a-b')
+    await expectEverywhere('alike', [1])
+  })
+
   test('may have a key that another program wrote, or be in a namespace', async () => {
     const options = { ...cluster, namespace: 'stage/', name: 'raw' }
     const db = await open({ ...cluster, namespace: 'stage//skydns/local/skydns/raw/' })
