@@ -1,5 +1,7 @@
 /** Finds the listen addresses that are open to anyone who can reach them. */
 
+import { addressOf } from '../base/address.ts'
+import type { PortSettings } from '../tls/shared-ca.ts'
 import { needsClientCertificate, type TlsSettings } from '../tls/tls-settings.ts'
 import type { Config } from './config.ts'
 import { isLoopback, isSecure, type ServerUrl } from './server-url.ts'
@@ -15,6 +17,22 @@ export function exposedUrls(config: Listening, isAuthEnabled: boolean): readonly
   const { listenClientUrls, clientTls, listenPeerUrls, peerTls } = config
   const forClients = isAuthEnabled ? [] : openAmong(listenClientUrls, clientTls)
   return [...forClients, ...openAmong(listenPeerUrls, peerTls)]
+}
+
+/**
+ * Returns the settings of both ports if only their CAs keep a client out of the peer port. A list of
+ * names does that by itself, and a port that also speaks http is open anyway.
+ */
+export function portsGuardedByCas(
+  config: Listening & Pick<Config, 'peerDialing'>,
+): PortSettings | undefined {
+  const { clientTls: client, peerTls: peer, listenPeerUrls: urls, peerDialing } = config
+  if (!client || !peer || ![client, peer].every(needsClientCertificate)) return undefined
+  const { allowedNames = [], allowedHosts = [] } = peer
+  const plain = new Set(urls.filter((url) => !isSecure(url)).map(addressOf))
+  const isOpen = urls.filter(isSecure).every((url) => plain.has(addressOf(url)))
+  if (isOpen || allowedNames.length + allowedHosts.length > 0) return undefined
+  return { client, peer, dialing: peerDialing.settings }
 }
 
 type ClientUrls = Pick<Config, 'listenClientUrls' | 'listenClientHttpUrls' | 'advertiseClientUrls'>

@@ -80,7 +80,7 @@ function sharedCa(facts: ClusterFacts): Verdict[] {
   if (names.length === 0) return []
   return [
     warning(
-      `The client and peer ports of ${listed(names)} trust the same CA, so an application whose certificate names its host can act as a member.`,
+      `The client and peer ports of ${listed(names)} trust the same CA, and the peer port does not require a member's host in a certificate, so an application can act as a member.`,
       "Give the members their own CA in --peer-trusted-ca-file, or list their certificates' names in --peer-cert-allowed-cn.",
     ),
   ]

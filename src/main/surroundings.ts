@@ -18,6 +18,7 @@ import { TcpTransport } from '../peer/tcp-transport.ts'
 import { abandonRestore, openDataDirectory, tryDataDirectory } from '../storage/data-directory.ts'
 import { openStores } from '../storage/stores.ts'
 import { ensureSelfSigned } from '../tls/self-signed.ts'
+import { SharedCa } from '../tls/shared-ca.ts'
 import { TlsDialer } from '../tls/tls-dialer.ts'
 import { bindHost, type Addresses } from './listeners/addresses.ts'
 import type { OpenedStorage } from '../server/bootstrap/bootstrap.ts'
@@ -27,6 +28,7 @@ import type { FoundingWitness } from '../server/bootstrap/founding-witness.ts'
 import type { AskAsNewcomer } from '../server/bootstrap/rejoin.ts'
 import type { PeerGateway } from '../server/cluster/peer-gateway.ts'
 import type { Config } from '../config/config.ts'
+import { portsGuardedByCas } from '../config/exposure.ts'
 import { LOG_THREAD_LIMIT_BYTES, writeBufferFor } from '../memory/budget.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
@@ -144,6 +146,9 @@ async function listenForPeers(
   dialer: TlsDialer,
   log: Log,
 ): Promise<OpenedTransport> {
+  const ports = portsGuardedByCas(config)
+  const opened = ports && SharedCa.open(ports)
+  if (opened?.ok === false) return opened
   return TcpTransport.listen({
     clusterId: identity.clusterId,
     memberId: identity.memberId,
@@ -162,7 +167,7 @@ async function listenForPeers(
     random: RANDOM,
     logger: log.logger('peer'),
     observer,
-    tls: { listening: config.peerTls, dialer },
+    tls: { listening: config.peerTls, dialer, sharedCa: opened?.sharedCa },
   })
 }
 

@@ -4,6 +4,9 @@
  *
  * A member has at most one connection of each kind. A new one replaces the old one, which the
  * dialer has abandoned and which is no longer served.
+ *
+ * A caller that `hosts` does not admit can still learn who the members are, and that it is none of
+ * them. A removed member needs that to exit, and a new one to see that the cluster exists.
  */
 
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
@@ -28,13 +31,21 @@ import {
   type HandshakeRefusal,
 } from './handshake.ts'
 import type { PeerLimits } from './limits.ts'
-import { packNewcomerAnswer, type NewcomerAnswer, type NewcomerQuestion } from './newcomer-codec.ts'
+import {
+  hasEffect,
+  packNewcomerAnswer,
+  type NewcomerAnswer,
+  type NewcomerQuestion,
+} from './newcomer-codec.ts'
 import { isHttp, type PeerPages, serveHttp, WRONG_PORT } from './peer-http.ts'
 
 /** The type of TLS's first record. */
 const TLS_HANDSHAKE = 0x16
 /** The minimum interval between repeats of a warning that others can trigger at will. */
 const WARNING_INTERVAL_MS = 10_000
+const UNKNOWN_HOST =
+  'both ports trust one CA, and the certificate names the host of no member; if it is a ' +
+  "member's, run member add or member update, or set --peer-cert-allowed-cn"
 
 export interface ListenUrl {
   /** A name or an address; an IPv6 address without brackets. Empty for every interface. */
@@ -59,6 +70,8 @@ export interface AcceptorOptions extends PeerPages {
   readonly connections: Set<PeerConnection>
   /** For https URLs. */
   readonly tls?: TlsSettings | undefined
+  /** Tells members from other holders of a trusted certificate. If absent, all are admitted. */
+  readonly hosts?: { admits(socket: Socket): Promise<boolean> } | undefined
   readonly isRemoved: (id: MemberId) => boolean
   /** The response to a member of this cluster waits for this. False closes the connection. */
   readonly vet?: (peer: MemberId) => Promise<boolean>
@@ -219,7 +232,10 @@ export class Acceptor {
     onFirstByte(socket, (byte) => {
       if (isHttp(byte)) {
         const onLost = (): void => this.#warnOfDrop(`it is an HTTP client: ${WRONG_PORT}`, address)
-        serveHttp(socket, this.#options, onLost)
+        void this.#admits(socket).then((isAdmitted) => {
+          if (isAdmitted) serveHttp(socket, this.#options, onLost)
+          else socket.destroy()
+        })
         return
       }
       clearTimeout(timer)
@@ -245,7 +261,7 @@ export class Acceptor {
       limits.handshakeTimeoutMs,
     )
     const user = {
-      onFrame: (body: Uint8Array): void => this.#onHello(connection, body),
+      onFrame: (body: Uint8Array): void => this.#onHello(connection, body, socket),
       onClosed: (reason: string): void => this.#onDropped(connection, reason),
     }
     const connection = new PeerConnection(socket, { pings: false, clock, closed }, user)
@@ -253,7 +269,7 @@ export class Acceptor {
     this.#undecided.set(connection, timer)
   }
 
-  #onHello(connection: PeerConnection, body: Uint8Array): void {
+  #onHello(connection: PeerConnection, body: Uint8Array, socket: Socket): void {
     const hello = decodeHello(body)
     if (hello === undefined) {
       connection.close('the other side did not send a valid hello')
@@ -263,20 +279,31 @@ export class Acceptor {
     this.#undecided.delete(connection)
     if (hello === 'wrong-version') this.#refuse(connection, hello, {})
     else if (hello.kind === 'query') this.#describe(connection)
-    else if (hello.kind === 'newcomer') void this.#answer(connection, hello.question)
-    else void this.#vet(connection, hello)
+    else if (hello.kind === 'newcomer') void this.#answer(connection, hello.question, socket)
+    else void this.#vet(connection, hello, socket)
   }
 
-  async #vet(connection: PeerConnection, hello: MemberHello): Promise<void> {
-    const { clusterId, vet } = this.#options
-    if (vet !== undefined && hello.clusterId === clusterId) {
-      this.#linger(connection)
-      if (!(await vet(hello.from))) connection.close(OTHER_FOUNDING)
-    }
-    if (!connection.isClosed) this.#decide(connection, hello)
+  /** Logs a refusal. */
+  async #admits(socket: Socket): Promise<boolean> {
+    const { hosts } = this.#options
+    if (hosts === undefined) return true
+    const fields = { 'remote-addr': remoteAddressOf(socket), error: UNKNOWN_HOST }
+    const key = `unknown host ${socket.remoteAddress}`
+    if (await hosts.admits(socket)) return true
+    this.#warnings.warn(key, 'rejected connection on peer endpoint', fields)
+    return false
   }
 
-  #decide(connection: PeerConnection, hello: MemberHello): void {
+  async #vet(connection: PeerConnection, hello: MemberHello, socket: Socket): Promise<void> {
+    const { clusterId, isRemoved, vet } = this.#options
+    this.#linger(connection)
+    const isOurs = hello.clusterId === clusterId
+    const isAdmitted = isOurs && !isRemoved(hello.from) && (await this.#admits(socket))
+    if (isAdmitted && (await vet?.(hello.from)) === false) connection.close(OTHER_FOUNDING)
+    if (!connection.isClosed) this.#decide(connection, hello, isAdmitted)
+  }
+
+  #decide(connection: PeerConnection, hello: MemberHello, isAdmitted: boolean): void {
     const { clusterId, memberId, isRemoved, connections, onAccepted } = this.#options
     const fields = { 'remote-peer-id': hello.from, 'remote-peer-cluster-id': hello.clusterId }
     if (onAccepted === undefined) this.#refuse(connection, 'not-ready', fields)
@@ -284,6 +311,7 @@ export class Acceptor {
     else if (hello.to !== memberId || hello.from === memberId) {
       this.#refuse(connection, 'wrong-member', { ...fields, 'wanted-member-id': hello.to })
     } else if (isRemoved(hello.from)) this.#refuse(connection, 'removed', fields)
+    else if (!isAdmitted) this.#refuse(connection, 'unknown-host', fields)
     else {
       connection.send(answerFrame('ok'))
       connections.add(connection)
@@ -300,10 +328,17 @@ export class Acceptor {
     connection.end()
   }
 
-  async #answer(connection: PeerConnection, question: NewcomerQuestion): Promise<void> {
+  async #answer(
+    connection: PeerConnection,
+    question: NewcomerQuestion,
+    socket: Socket,
+  ): Promise<void> {
     const { limits, answerNewcomer } = this.#options
     this.#linger(connection, limits.snapshotSilenceTicks)
-    const answer = await answerNewcomer?.(question)
+    const answer: NewcomerAnswer | undefined =
+      hasEffect(question) && !(await this.#admits(socket))
+        ? { type: 'refused', reason: UNKNOWN_HOST }
+        : await answerNewcomer?.(question)
     connection.send(
       answer === undefined
         ? answerFrame('not-ready')

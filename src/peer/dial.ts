@@ -243,6 +243,7 @@ const REFUSAL_TEXTS: Readonly<Record<HandshakeRefusal, string>> = {
   removed: 'this member has been removed from the cluster',
   'not-ready': 'it is not ready',
   stopping: 'it is stopping',
+  'unknown-host': "this member's certificate names the host of no member that it knows",
 }
 
 export function refusalText(refusal: HandshakeRefusal): string {

@@ -46,7 +46,10 @@ export type Hello =
   | { readonly kind: 'query' }
   | { readonly kind: 'newcomer'; readonly question: NewcomerQuestion }
 
-/** Reasons to refuse a connection. `removed` means that the dialer was removed from the cluster. */
+/**
+ * Reasons to refuse a connection. `removed` means that the dialer was removed from the cluster, and
+ * `unknown-host` that its certificate may be an application's (member-hosts.ts).
+ */
 const REFUSALS = [
   'wrong-version',
   'wrong-cluster',
@@ -54,6 +57,7 @@ const REFUSALS = [
   'removed',
   'not-ready',
   'stopping',
+  'unknown-host',
 ] as const
 export type HandshakeRefusal = (typeof REFUSALS)[number]
 

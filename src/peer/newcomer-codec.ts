@@ -40,6 +40,11 @@ export type NewcomerQuestion =
 export type FounderQuestion = Exclude<NewcomerQuestion, { type: 'readmission' }>
 export type ReadmissionQuestion = Extract<NewcomerQuestion, { type: 'readmission' }>
 
+/** Whether the question changes the state of the member that answers it. */
+export function hasEffect(question: NewcomerQuestion): boolean {
+  return question.type === 'readmission' || (question.type === 'founded' && !!question.divergedId)
+}
+
 export interface FoundingAnswer {
   readonly type: 'founding'
   readonly nonce: string

@@ -11,6 +11,7 @@
 import type { Clock, Logger, Random } from '../base/ports.ts'
 import { assert } from '../base/assert.ts'
 import type { MemberId, Message } from '../raft/types.ts'
+import type { SharedCa } from '../tls/shared-ca.ts'
 import type { TlsDialer } from '../tls/tls-dialer.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 import type { TlsStatus } from '../tls/renewed-files.ts'
@@ -22,6 +23,7 @@ import type { PeerConnection } from './connection.ts'
 import type { HandshakeRefusal, MemberHello } from './handshake.ts'
 import { Inbound } from './inbound.ts'
 import { PEER_DEFAULTS, type PeerLimits } from './limits.ts'
+import { MemberHosts } from './member-hosts.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from './newcomer-codec.ts'
 import type { PeerObserver } from './observer.ts'
 import { PeerLink } from './peer-link.ts'
@@ -55,6 +57,8 @@ export interface PeerTls {
   readonly listening: TlsSettings | undefined
   /** For other members' https URLs. */
   readonly dialer: TlsDialer
+  /** If it finds one CA behind both ports, a caller's certificate must name a member's host. */
+  readonly sharedCa?: SharedCa | undefined
 }
 
 export type TransportResult =
@@ -68,6 +72,7 @@ export class TcpTransport implements Transport {
   readonly #limits: PeerLimits
   readonly #connections = new Set<PeerConnection>()
   readonly #addresses: AddressBook
+  readonly #hosts: MemberHosts | undefined
   readonly #links = new Map<MemberId, PeerLink>()
   readonly #inbound: Inbound
   readonly #unreachable = new Set<MemberId>()
@@ -81,12 +86,13 @@ export class TcpTransport implements Transport {
   private constructor(options: TcpTransportOptions) {
     this.#options = options
     this.#limits = { ...PEER_DEFAULTS, ...options.limits }
-    const { clock, events, logger, memberId, observer } = options
+    const { clock, events, logger, memberId, observer, tls } = options
     this.closed = newClosedPeers(logger, clock)
     this.#addresses = new AddressBook(memberId, {
       advertised: options.advertiseUrls ?? [],
       listening: options.listenUrls.map(({ href }) => href),
     })
+    this.#hosts = tls?.sharedCa && new MemberHosts({ ...options, ...tls, sharedCa: tls.sharedCa })
     this.#inbound = new Inbound({
       clock,
       events,
@@ -106,6 +112,7 @@ export class TcpTransport implements Transport {
     const listening = await Acceptor.listen(options.listenUrls, {
       ...options,
       tls: options.tls?.listening,
+      hosts: transport.#hosts,
       limits: transport.#limits,
       closed: transport.closed,
       connections: transport.#connections,
@@ -124,11 +131,13 @@ export class TcpTransport implements Transport {
   }
 
   get tlsStatus(): TlsStatus | undefined {
-    return this.#acceptor?.tlsStatus
+    const status = this.#acceptor?.tlsStatus
+    return status && { ...status, admitsClients: this.#hosts?.admitsClients === true }
   }
 
   setPeers(peers: readonly Peer[]): void {
     this.#addresses.record(peers)
+    this.#hosts?.record(peers)
     this.#updateLinks()
   }
 

@@ -59,7 +59,7 @@ export async function addressProblem(
 }
 
 /** Resolves as soon as one check passes, since others may be waiting for a dead name server. */
-function anyHolds(checks: readonly Promise<boolean>[]): Promise<boolean> {
+export function anyHolds(checks: readonly Promise<boolean>[]): Promise<boolean> {
   return new Promise((resolve) => {
     const tell = (holds: boolean): void => {
       if (holds) resolve(true)

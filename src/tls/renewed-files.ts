@@ -33,8 +33,8 @@ export interface TlsStatus {
   readonly certificates: readonly UsedCertificate[]
   /** The names that several trusted CAs share. */
   readonly sharedCaNames: readonly string[]
-  /** Whether only certificates with certain names or hosts are accepted. */
-  readonly restrictsNames: boolean
+  /** For the peer port: whether it accepts the certificate of an application. */
+  readonly admitsClients?: boolean
   /** Whether the files on disk are unusable, so that earlier ones are in use. */
   readonly hasFailed: boolean
 }
@@ -106,9 +106,7 @@ export class RenewedFiles {
   get status(): TlsStatus {
     void this.refresh()
     const { certificates, sharedNames: sharedCaNames } = this.current()
-    const { allowedNames = [], allowedHosts = [] } = this.#settings
-    const restrictsNames = allowedNames.length + allowedHosts.length > 0
-    return { certificates, sharedCaNames, restrictsNames, hasFailed: this.#hasFailed }
+    return { certificates, sharedCaNames, hasFailed: this.#hasFailed }
   }
 
   /** Resolves once every earlier change of the files is in use, or the check is overdue. */

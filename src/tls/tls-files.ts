@@ -37,6 +37,10 @@ export interface UsedCertificate {
 
 export interface TlsMaterial extends Omit<TrustLists, 'lists'> {
   readonly certificates: readonly UsedCertificate[]
+  /** The certificate to present, if there is one. */
+  readonly own: X509Certificate | undefined
+  /** The CAs of the file. Empty without one. */
+  readonly authorities: readonly X509Certificate[]
   /** The usual one, and one more for each CA that a namesake hides in it. */
   readonly contexts: readonly [SecureContext, ...SecureContext[]]
   /** Revoked serial numbers, normalized by `comparableSerial`. */
@@ -101,7 +105,8 @@ export function readTlsFiles(settings: TlsSettings, reader: ReadFile): TlsFiles 
           (inspectsCertificates(settings) ? constants.SSL_OP_NO_TICKET : 0),
       })
     const contexts = [contextOf(usual), ...others.map(contextOf)] as const
-    return { ok: true, certificates, contexts, ...trust, revoked: readRevoked(crlFile, readFile) }
+    const revoked = readRevoked(crlFile, readFile)
+    return { ok: true, certificates, own: chain[0], authorities, contexts, ...trust, revoked }
   } catch (error) {
     if (error instanceof Unusable) {
       return { ok: false, message: error.message, setting: error.setting }

@@ -60,7 +60,7 @@ function authorityOf(pem: string): Authority {
 }
 
 /** A bundle may hold a key of a type that this Node does not know. */
-function keyOf(certificate: X509Certificate): string {
+export function keyOf(certificate: X509Certificate): string {
   try {
     return certificate.publicKey.export({ type: 'spki', format: 'der' }).toString('base64')
   } catch {

@@ -49,16 +49,7 @@ export function registerTlsMetrics(
   registerGauge(
     registry,
     'quorate_tls_peer_port_trusts_clients',
-    "1 if the peer port trusts a CA of the client port, and does not restrict the members' names.",
-    () => Number(trustsClients(statuses())),
+    "1 if the peer port trusts a CA of the client port, and checks neither names nor members' hosts.",
+    () => Number(statuses().get('peer')?.admitsClients === true),
   )
-}
-
-function trustsClients(statuses: ReadonlyMap<string, TlsStatus>): boolean {
-  const casOf = (port: string): string[] =>
-    (statuses.get(port)?.certificates ?? [])
-      .filter(({ role }) => role === 'trusted')
-      .map(({ fingerprint }) => fingerprint)
-  const isShared = casOf('peer').some((ca) => casOf('client').includes(ca))
-  return isShared && statuses.get('peer')?.restrictsNames === false
 }

@@ -13,6 +13,16 @@ interface Step {
   readonly replace: () => void
 }
 
+/** Returns a function that points a member's link at a program, and returns the link's path. */
+export function installer(bed: TestBed): (name: string, program: string) => string {
+  const links = bed.temporaryDirectory()
+  return (name, program) => {
+    rmSync(join(links, name), { force: true })
+    symlinkSync(program, join(links, name))
+    return join(links, name)
+  }
+}
+
 /** Each member runs a link to its program, so a restart with the same command can change it. */
 export async function startRelease(
   bed: TestBed,
@@ -20,12 +30,7 @@ export async function startRelease(
   from: Found,
   args: readonly string[] = [],
 ): Promise<{ cluster: ProcessCluster; steps: Step[] }> {
-  const links = bed.temporaryDirectory()
-  const install = (name: string, program: string): string => {
-    rmSync(join(links, name), { force: true })
-    symlinkSync(program, join(links, name))
-    return join(links, name)
-  }
+  const install = installer(bed)
   const old = programOf(from).path
   const cluster = await bed.startCluster({
     test,

@@ -70,10 +70,10 @@ it('the commands of docs/tls.md create certificates, start members and serve a c
   expect(asPeer('client')).toBe('refused\n')
   expect(run(doctor)).not.toContain('trust the same CA')
 
-  // With one CA for both ports, only the lack of a host keeps the client out.
+  // With one CA for both ports, a certificate needs a member's host.
   run('cat ca.pem >> peer-ca.pem')
   expect(asPeer('n1')).toContain('etcdserver')
   expect(asPeer('client')).toBe('refused\n')
   await members[0]!.waitForOutput(/names no host/)
-  expect(run(doctor)).toContain('trust the same CA')
+  expect(run(doctor)).not.toContain('trust the same CA')
 })

@@ -105,8 +105,8 @@ export class ClusterMember {
   }
 
   /** Changes the peer address for the next start, and returns it. */
-  async moveToAnotherPeerPort(): Promise<string> {
-    this.#peerUrl = this.#peerUrl.replace(/\d+$/, String(await freePort()))
+  async moveToAnotherPeerPort(host = new URL(this.#peerUrl).hostname): Promise<string> {
+    this.#peerUrl = `${new URL(this.#peerUrl).protocol}//${host}:${await freePort()}`
     return this.#peerUrl
   }
 
