@@ -122,7 +122,7 @@ test('made-up tokens fill only their own room, and malformed ones take none', as
 describe.skipIf(isMissing(release))(suiteName('the last release', release), () => {
   beforeAll(() => void builtRelease())
 
-  test('skips a logout in the log and in a checkpoint', async (context) => {
+  test('reads a logout from the log and from a checkpoint', async (context) => {
     const { cluster, steps } = await startRelease(bed, context, release, [...SHORT_LOG, JWT])
     const [upgraded, old] = [cluster.member(0), cluster.member(1)]
     const replace = async (step: number): Promise<void> => {
@@ -136,11 +136,11 @@ describe.skipIf(isMissing(release))(suiteName('the last release', release), () =
     const [ended, root] = [await logIn(upgraded), await logIn(old, 'root')]
     await logOut(upgraded, ended)
     expect(await statuses(upgraded, ended)).toEqual([REFUSED])
-    expect(await statuses(old, ended)).toEqual([ACCEPTED])
+    expect(await statuses(old, ended)).toEqual([REFUSED])
     await fillLog(upgraded)
 
     await replace(3)
-    expect(await statuses(upgraded, root)).toEqual([ACCEPTED])
+    expect(await statuses(upgraded, root, ended)).toEqual([ACCEPTED, REFUSED])
     await until('logins are off', async () => (await post(old, 'auth/disable', {}, root)).ok)
     await cluster.expectEqualHashes()
     expect(cluster.log).not.toMatch(/CORRUPT|mismatch/)
