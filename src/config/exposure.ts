@@ -20,8 +20,8 @@ export function exposedUrls(config: Listening, isAuthEnabled: boolean): readonly
 }
 
 /**
- * Returns the settings of both ports if only their CAs keep a client out of the peer port. A list of
- * names does that by itself, and a port that also speaks http is open anyway.
+ * Returns the settings of both ports if only their CAs keep a client out of the peer port. A list
+ * of names does that by itself, and a port that also speaks http is open anyway.
  */
 export function portsGuardedByCas(
   config: Listening & Pick<Config, 'peerDialing'>,

@@ -46,7 +46,7 @@ export class MemberHosts {
     this.#firstRecord = new Promise((resolve) => (this.#onRecord = resolve))
   }
 
-  /** Whether an application's certificate would be admitted. It also starts a check of the files. */
+  /** Whether an application would be admitted. It also starts a check of the files. */
   get admitsClients(): boolean {
     void this.#options.sharedCa.refresh()
     return this.#dialsUnderOtherName() && this.#options.sharedCa.isShared

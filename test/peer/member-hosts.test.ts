@@ -1,4 +1,4 @@
-/** The names by which a certificate counts as a member's. test/tls has the same rule on processes. */
+/** The names by which a certificate counts as a member's. */
 
 import { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'

@@ -204,7 +204,7 @@ describe('a disabled instance', () => {
     },
   )
 
-  test('is enabled under the id that it was disabled with, after it has registered', async () => {
+  test('returns when it is enabled under its original id, after it has registered', async () => {
     await ok('service', 'disable', 'late/192.0.2.9:80', '--force')
     await register('late', 1, { id: '192.0.2.9:80' })
     await expectEverywhere('late', [])
