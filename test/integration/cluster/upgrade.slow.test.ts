@@ -63,7 +63,7 @@ describe.skipIf(isMissing(release))(suiteName('a rolling upgrade and back', rele
     }
   })
 
-  it('keeps messages among new members, and the last release ignores them everywhere', async (test) => {
+  it('keeps messages in both releases, through snapshots and in the backup', async (test) => {
     const repository = bed.temporaryDirectory()
     const args = [...SHORT_LOG, '--backup-to', repository]
     const { cluster, steps } = await startRelease(bed, test, release, args)
@@ -73,7 +73,6 @@ describe.skipIf(isMissing(release))(suiteName('a rolling upgrade and back', rele
     steps[0]?.replace()
     await restartAsLeader(cluster, upgraded)
     await saved(upgraded, 1)
-    expect(await run('put a 1 -m why', at(old))).toMatch(/^1 .* cannot store a message/)
     const late = cluster.member(2)
     await late.terminate()
     steps[2]?.replace()
@@ -101,7 +100,7 @@ describe.skipIf(isMissing(release))(suiteName('a rolling upgrade and back', rele
       `--from=${repository}`,
     ]) {
       const rows = execFileSync(process.execPath, [...history, from], { encoding: 'utf8' })
-      expect(rows).toMatch(/\n[\d :-]+ 61 +- +a +28 → 29\n/)
+      expect(rows).toMatch(/\n[\d :-]+ 61 +- +a +28 → 29 +# why\n/)
     }
   })
 

@@ -46,9 +46,7 @@ export class ProductionCluster {
     const cluster = new ProductionCluster(site, [first, ...others])
     await first.run('sudo install -d -o 379 -m 700 /mnt/shared/backups')
     await first.run(`cd /mnt/shared\n${productionStep('2. Create certificates')}`)
-    const step = productionStep('3. Start the members')
-    // The last release lacks this mode of compaction.
-    const start = release === 'old' ? step.replace('_MODE=space', '_RETENTION=1h') : step
+    const start = productionStep('3. Start the members')
     await cluster.onAll(async (machine) => {
       await machine.run(`${MOUNT}\nln -s /mnt/shared/*.pem /mnt/shared/${release}/*.deb .`)
       await machine.run(start.replace('N=1', `N=${machine.number}`))
