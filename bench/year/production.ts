@@ -8,7 +8,7 @@ import type { Member } from './member.ts'
 import type { Site } from './site.ts'
 
 const ENABLE = 'sudo systemctl enable --now quorate &&'
-/** The run starts on release 0.11.0, which lacks the first of these modes. */
+/** The run expects the disk's use to level off, which takes far longer in mode `space`. */
 const [SPACE, PERIODIC] = ['COMPACTION_MODE=space', 'COMPACTION_RETENTION=1h']
 /** kube-apiserver can log in only with a certificate. Every other client then needs one too. */
 const REQUIRE_CERTIFICATES = `
