@@ -87,7 +87,7 @@ function buildLeaseLoop(core: Core, { calls }: Peers, options: MemberOptions): L
 function buildAutoCompactor(
   core: Core,
   keyMemory: KeyMemory,
-  { autoCompaction, logger, clock, quotaBackendBytes }: MemberOptions,
+  { autoCompaction, logger, clock, wallMs, quotaBackendBytes }: MemberOptions,
 ): AutoCompactor | undefined {
   if (autoCompaction === undefined) return undefined
   const { applier, raftNode, proposer } = core
@@ -97,7 +97,7 @@ function buildAutoCompactor(
     // A standby compacts only after its source.
     mayCompact: () =>
       (raftNode.isLeader || autoCompaction.mode === 'space') && !applier.standby.isFollowing,
-    space: spacePorts({ ...core, store: applier.store, keyMemory, clock, quotaBackendBytes }),
+    space: spacePorts({ ...core, keyMemory, clock, wallMs, quotaBackendBytes }),
     compact: (revision) => {
       const value = { revision, physical: false }
       return proposer.propose({ case: 'compaction', value }, SERVER, 'upkeep')

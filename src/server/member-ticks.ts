@@ -47,7 +47,6 @@ export class MemberTicks {
     parts.leaseLoop.tick(afterMs, lateMs)
     parts.stateGuard.tick()
     parts.upkeep.tick(afterMs)
-    parts.autoCompactor?.tick((ageClock ?? clock).nowMs())
     parts.peers.tick()
     parts.reports.tick()
     parts.retention.tick(afterMs)
@@ -57,6 +56,7 @@ export class MemberTicks {
     if (!this.isCaughtUp) return
     parts.keyMemory.tick(afterMs)
     parts.memoryStop.tick()
+    parts.autoCompactor?.tick((ageClock ?? clock).nowMs())
     parts.promotion?.tick()
   }
 

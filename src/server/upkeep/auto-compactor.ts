@@ -38,7 +38,8 @@ export class AutoCompactor {
   readonly #ports: AutoCompactorPorts
   #nowMs = 0
   #nextCheckMs: number | undefined
-  #isChecking = false
+  /** A need ends the wait for the next check, unless the compactor backs off after a failure. */
+  #state: 'waiting' | 'checking' | 'backing-off' = 'waiting'
   #stopped = false
 
   /** The retention must be above zero; zero disables auto compaction. */
@@ -55,9 +56,11 @@ export class AutoCompactor {
   /** Runs on every heartbeat, many times per tenth of the retention. `nowMs` is monotonic. */
   tick(nowMs: number): void {
     this.#nowMs = nowMs
-    if (this.#stopped || this.#isChecking) return
+    this.#schedule.tick?.(this.#ports.currentRevision(), nowMs)
+    if (this.#stopped || this.#state === 'checking') return
     if (this.#nextCheckMs === undefined) this.#beginWait()
-    else if (nowMs >= this.#nextCheckMs) inBackground('the auto compaction', this.#check())
+    else if (nowMs >= this.#nextCheckMs || this.#isNeeded())
+      inBackground('the auto compaction', this.#check())
   }
 
   /** When `tick` next has work to do, on the same clock as its argument. */
@@ -69,33 +72,39 @@ export class AutoCompactor {
     this.#stopped = true
   }
 
+  #isNeeded(): boolean {
+    if (this.#state === 'backing-off') return false
+    return this.#schedule.isNeeded?.(this.#ports.currentRevision(), this.#nowMs) === true
+  }
+
   #beginWait(): void {
-    this.#schedule.sample(this.#ports.currentRevision(), this.#nowMs)
+    this.#schedule.sample?.(this.#ports.currentRevision(), this.#nowMs)
     this.#nextCheckMs = this.#nowMs + this.#schedule.checkIntervalMs
   }
 
   async #check(): Promise<void> {
     if (this.#ports.mayCompact()) {
-      this.#isChecking = true
+      this.#state = 'checking'
       const revision = await this.#schedule.due(this.#ports.currentRevision(), this.#nowMs)
-      if (revision !== undefined && !this.#stopped) await this.#compact(revision)
-      this.#isChecking = false
+      const isDone = revision === undefined || this.#stopped || (await this.#compact(revision))
+      this.#state = isDone ? 'waiting' : 'backing-off'
     }
     this.#beginWait()
   }
 
-  async #compact(revision: number): Promise<void> {
+  /** Returns false if the compaction has failed. */
+  async #compact(revision: number): Promise<boolean> {
     const { logger, compact } = this.#ports
     const { mode, fields, checkIntervalMs } = this.#schedule
     const startMs = this.#nowMs
     logger.info(`starting auto ${mode} compaction`, { revision, ...fields })
     const outcome = await compact(revision)
-    if (this.#stopped) return
+    if (this.#stopped) return outcome.ok
     if (outcome.ok || outcome.error === 'compacted') {
       this.#schedule.onCompacted?.(revision, this.#nowMs)
       const tookMs = Math.round(this.#nowMs - startMs)
       logger.info(`completed auto ${mode} compaction`, { revision, ...fields, 'took-ms': tookMs })
-      return
+      return true
     }
     logger.warn(`failed auto ${mode} compaction`, {
       revision,
@@ -103,6 +112,7 @@ export class AutoCompactor {
       'retry-interval-ms': checkIntervalMs,
       error: outcome.error,
     })
+    return false
   }
 }
 
@@ -116,10 +126,6 @@ class RevisionSchedule implements CompactionSchedule {
   constructor(retention: number) {
     this.#retention = retention
     this.fields = { 'revision-compaction-retention': retention }
-  }
-
-  sample(): void {
-    // This schedule counts revisions, so it needs no samples.
   }
 
   due(currentRevision: number): number | undefined {

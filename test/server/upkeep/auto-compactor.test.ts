@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest'
 
 import type { LogFields, Logger } from '../../../src/base/ports.ts'
 import { AutoCompactor, type CompactionOutcome } from '../../../src/server/upkeep/auto-compactor.ts'
-import { turns } from '../support/doubles.ts'
+import type { SpacePorts } from '../../../src/server/upkeep/space-schedule.ts'
+import { ManualClock, turns } from '../support/doubles.ts'
 import type { AutoCompaction } from '../../../src/config/retention.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 
@@ -27,7 +28,7 @@ class Harness {
   outcome: CompactionOutcome | Promise<CompactionOutcome> = { ok: true }
   #nowMs = 0
 
-  constructor(compaction: AutoCompaction) {
+  constructor(compaction: AutoCompaction, space?: SpacePorts) {
     const log =
       (level: string) =>
       (message: string, fields: LogFields = {}): void =>
@@ -42,7 +43,7 @@ class Harness {
       logger,
       currentRevision: () => this.revision,
       mayCompact: () => this.isLeader,
-      space: undefined as never,
+      space: space!,
       compact: async (revision) => {
         this.compactions.push({ atMs: this.#nowMs, revision })
         return this.outcome
@@ -287,4 +288,25 @@ test('does nothing after it is stopped, even when a running compaction ends', as
   await harness.run(30 * MINUTE, 1000)
   expect(harness.compactions).toHaveLength(1)
   expect(harness.lines).toHaveLength(1)
+})
+
+describe('space mode', () => {
+  test('retries a failed compaction after five seconds, however full the store is', async () => {
+    const sizes = { limitBytes: 1000, usedBytes: 999, liveBytes: () => 0 }
+    const harness = new Harness(
+      { mode: 'space', retentionMs: 5 * MINUTE },
+      {
+        store: { compactedRevision: -1, finishedCompactRevision: -1 },
+        clock: new ManualClock(),
+        limits: () => [{ name: 'quota', range: { type: 'all' }, ...sizes }],
+        measure: async () => ({ recordBytes: 0, heapBytes: 0 }),
+        revisionAgo: () => 100,
+      },
+    )
+    harness.revision = 100
+    harness.outcome = { ok: false, error: 'no-leader' }
+    await harness.run(11_000, 100)
+    const times = harness.compactions.map(({ atMs }) => Math.floor(atMs / 1000))
+    expect(times).toEqual([0, 5, 10])
+  })
 })
