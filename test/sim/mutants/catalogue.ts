@@ -15,6 +15,7 @@ import { PERMISSION_MUTANTS } from './permission-mutants.ts'
 import { SCENARIO_MUTANTS } from './scenario-mutants.ts'
 import { SLOW_READ_MUTANTS } from './slow-read-mutants.ts'
 import { STORAGE_MUTANTS } from './storage-mutants.ts'
+import { UPKEEP_MUTANTS } from './upkeep-mutants.ts'
 import { WATCH_MUTANTS } from './watch-mutants.ts'
 
 export const MUTANTS: readonly Mutant[] = [
@@ -22,6 +23,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...READ_MUTANTS,
   ...SLOW_READ_MUTANTS,
   ...STORAGE_MUTANTS,
+  ...UPKEEP_MUTANTS,
   ...CATCH_UP_MUTANTS,
   ...FAULT_MUTANTS,
   ...KV_MUTANTS,
