@@ -1,5 +1,6 @@
 /** The writes of a store for settings, locks and services. Each lock and instance is a new key. */
 
+import { setTimeout } from 'node:timers/promises'
 import type { Client } from '../../src/client.ts'
 
 const SETTINGS = 5000
@@ -10,6 +11,8 @@ const LOCKS_PER_DAY = 10_080
 const WRITERS = 128
 const SETTING = 'x'.repeat(200)
 const LARGE_SETTING = 'x'.repeat(4000)
+const BLOB = 'x'.repeat(100_000)
+const BLOBS = 20
 const INSTANCE = '{"Addr":"192.0.2.10:8080","Metadata":{"zone":"a","version":"1.2.3"}}'
 
 export class Days {
@@ -49,6 +52,15 @@ export class Days {
     }
     await repeat((i) => performance.now() < endMs && step(i))
     return writes
+  }
+
+  /** Overwrites a few keys of 100 kB, at no more than this rate, until `bytes` are written. */
+  async flood(bytes: number, bytesPerSecond: number): Promise<void> {
+    const startMs = performance.now()
+    for (let written = 0; written < bytes; written += BLOBS * BLOB.length) {
+      await setTimeout(Math.max(0, startMs + (1000 * written) / bytesPerSecond - performance.now()))
+      await repeat((i) => i < BLOBS && this.#db.put(`/blobs/${i}`, BLOB))
+    }
   }
 
   async #lock(): Promise<void> {

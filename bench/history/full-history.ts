@@ -1,10 +1,12 @@
 /**
- * history: three members with a backup and `--auto-compaction-mode space`, in four stages.
+ * history: three members with a backup and `--auto-compaction-mode space`, in five stages.
  *
  * 1. Settings and services, without history.
  * 2. The writes of 30 days, at full speed. Nothing may be compacted.
  * 3. More such days, until the history is full.
  * 4. Writers that never rest, for `--seconds`. No write may fail.
+ * 5. Large values, on top of that history of small ones, until more than the quota is written. No
+ *    write may fail.
  *
  * Time is compressed, so the members spare ten seconds instead of five minutes.
  */
@@ -41,6 +43,8 @@ interface Site {
 
 const MONTH_DAYS = 30
 const QUOTA_BYTES = 2 ** 31
+/** At this rate, the spared history takes a fifth of the quota. */
+const FLOOD = { bytes: 1.25 * QUOTA_BYTES, bytesPerSecond: QUOTA_BYTES / 50 }
 const COMPACTED = 'etcd_debugging_mvcc_compact_revision'
 
 export async function benchHistory(target: Target, options: Options): Promise<HistorySample[]> {
@@ -97,6 +101,8 @@ async function runStages(site: Site, db: Client, options: Options): Promise<Hist
   samples.push(await measure(`${days.count} days: full`, site))
   const writes = await days.rush(options.seconds * 1000)
   samples.push(await measure(`${count(writes / options.seconds)} writes/s`, site))
+  const floodMs = await timed(() => days.flood(FLOOD.bytes, FLOOD.bytesPerSecond))
+  samples.push(await measure(`${count(FLOOD.bytes / floodMs / 1000)} MB/s of 100 kB`, site))
   return samples
 }
 
