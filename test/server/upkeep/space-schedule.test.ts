@@ -5,6 +5,7 @@ import { prefixRange, type KeyRange } from '../../../src/base/key-range.ts'
 import { keyFromText } from '../../../src/base/key.ts'
 import { memoryBudgetOf } from '../../../src/memory/budget.ts'
 import { encodePutRequest, decodePutRequest } from '../../../src/codec/generated/etcdserverpb.ts'
+import type { MemberView } from '../../../src/server/member-view.ts'
 import type { ServerParts } from '../../../src/server/server-parts.ts'
 import { spacePorts } from '../../../src/server/space-limits.ts'
 import type { SpaceLimit } from '../../../src/server/upkeep/space-rule.ts'
@@ -135,7 +136,7 @@ describe.concurrent('a member', () => {
       return member.call('KV.Put', decodePutRequest(encodePutRequest(request)))
     }
     const compact = (revision: number) => member.call('KV.Compact', { revision, physical: false })
-    const view = member.server.view as ServerParts
+    const view = member.server.view as MemberView & Pick<ServerParts, 'keyMemory' | 'accounts'>
     return { ...view, store: view.applier.store, put, compact, stop: () => member.server.stop() }
   }
 
