@@ -29,7 +29,7 @@ export interface SpacePorts {
 
 /** The result of a limit's last measurement: whether its history fits, and the bytes still free. */
 type Finding =
-  | { readonly type: 'exceeds'; readonly roomBytes: number }
+  | { readonly type: 'exceeds'; readonly roomBytes: number; readonly step: number }
   | {
       readonly type: 'fits'
       readonly roomBytes: number
@@ -115,14 +115,16 @@ export class SpaceSchedule implements CompactionSchedule {
 
   /**
    * Records that a limit needs a step, and returns its size. Old revisions may be tiny and new ones
-   * huge, so a step can free next to nothing. If a nearly full limit has lost room since its last
-   * step, there is no time for more tries, and all history goes that is not spared.
+   * huge, so a step can free next to nothing. A limit that has lost room despite its last step gets
+   * the largest one. If that has not helped a nearly full limit, only the spared history stays.
    */
   #stepFor(limit: SpaceLimit, liveBytes: number, excess: number): number {
     const last = this.#findings.get(limit.name)
-    const isLosing = last?.type === 'exceeds' && roomOf(limit) < last.roomBytes
-    this.#findings.set(limit.name, { type: 'exceeds', roomBytes: roomOf(limit) })
-    return isLosing && isNearlyFull(limit, liveBytes) ? 1 : Math.min(excess + STEP.min, STEP.max)
+    const roomBytes = roomOf(limit)
+    const isLosing = last?.type === 'exceeds' && roomBytes < last.roomBytes
+    const step = isLosing ? STEP.max : Math.min(excess + STEP.min, STEP.max)
+    this.#findings.set(limit.name, { type: 'exceeds', roomBytes, step })
+    return isLosing && last.step === STEP.max && isNearlyFull(limit, liveBytes) ? 1 : step
   }
 
   #rest(limit: SpaceLimit, revision: number, startMs: number, tookMs: number): void {

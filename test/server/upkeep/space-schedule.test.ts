@@ -68,18 +68,16 @@ describe('the rule', () => {
   })
 
   test.for([
-    [900, 901, 801],
-    [900, 899, 198],
-    [860, 861, 162],
-  ] as const)(
-    'if the bytes in use go from %i to %i despite a step, compacts to %i',
-    async ([before, after, expected]) => {
-      const { schedule, limit } = scheduleFor(0, before)
-      await schedule.due(1001, SPARED_MS)
-      limit.usedBytes = after
-      expect(await schedule.due(1001, SPARED_MS)).toBe(expected)
-    },
-  )
+    [[900, 899], 198],
+    [[900, 901], 251],
+    [[900, 901, 902], 801],
+    [[860, 861, 862], 251],
+  ] as const)('if its steps leave %j bytes in use, compacts to %i', async ([sizes, expected]) => {
+    const { schedule, limit } = scheduleFor(0, 0)
+    let revision: number | undefined
+    for (limit.usedBytes of sizes) revision = await schedule.due(1001, SPARED_MS)
+    expect(revision).toBe(expected)
+  })
 
   test("takes a step without its measurement if writes fill the quota, but not a folder's", async () => {
     expect(await scheduleFor(910, 0, {}, 11).schedule.due(1001, SPARED_MS)).toBeUndefined()
@@ -217,7 +215,7 @@ describe.concurrent('a member', () => {
     await put('quorate/quotas//a/', '{"bytes":100000}')
     for (let i = 0; i < 300; i++) {
       await put('/a/key', 'x'.repeat(1000))
-      await until('room in the folder', () => quotas.uses()[0]!.usedBytes < 95_000)
+      await until('room in the folder', () => quotas.uses()[0]!.usedBytes <= 90_000)
     }
     expect(store.currentRevision - store.compactedRevision).toBeGreaterThan(50)
   })

@@ -37,7 +37,7 @@ export const UPKEEP_MUTANTS: readonly Mutant[] = [
     name: 'only-small-steps',
     bug: 'steps drop tiny old revisions while large new ones fill the quota (0.12.0)',
     file: 'server/upkeep/space-schedule.ts',
-    was: 'isLosing && isNearlyFull(limit, liveBytes)',
+    was: 'isLosing && last.step === STEP.max && isNearlyFull(limit, liveBytes)',
     is: 'false',
     test: NO_REFUSAL,
   },
