@@ -42,7 +42,8 @@ interface Site {
 }
 
 const MONTH_DAYS = 30
-const QUOTA_BYTES = 2 ** 31
+/** Small writes reach the limit for keys first, and large ones fill this quota in a minute. */
+const QUOTA_BYTES = 2 ** 29
 /** At this rate, the spared history takes a fifth of the quota. */
 const FLOOD = { bytes: 1.25 * QUOTA_BYTES, bytesPerSecond: QUOTA_BYTES / 50 }
 const COMPACTED = 'etcd_debugging_mvcc_compact_revision'
