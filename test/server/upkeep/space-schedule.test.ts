@@ -134,7 +134,8 @@ describe.concurrent('a member', () => {
       return member.call('KV.Put', decodePutRequest(encodePutRequest(request)))
     }
     const compact = (revision: number) => member.call('KV.Compact', { revision, physical: false })
-    const view = member.server.view as MemberView & Pick<ServerParts, 'keyMemory' | 'accounts'>
+    const view = member.server.view as MemberView &
+      Pick<ServerParts, 'keyMemory' | 'accounts' | 'quotas'>
     return { ...view, store: view.applier.store, put, compact, stop: () => member.server.stop() }
   }
 
