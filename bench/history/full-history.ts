@@ -42,10 +42,10 @@ interface Site {
 }
 
 const MONTH_DAYS = 30
-/** Small writes reach the limit for keys first, and large ones fill this quota in a minute. */
+/** Small writes reach the limit for keys first, and large ones then fill this quota. */
 const QUOTA_BYTES = 2 ** 29
-/** At this rate, the spared history takes a fifth of the quota. */
-const FLOOD = { bytes: 1.25 * QUOTA_BYTES, bytesPerSecond: QUOTA_BYTES / 50 }
+/** The room above the mark must last for six steps. At this rate, each may take ten seconds. */
+const FLOOD = { bytes: 1.25 * QUOTA_BYTES, bytesPerSecond: QUOTA_BYTES / 240 }
 const COMPACTED = 'etcd_debugging_mvcc_compact_revision'
 
 export async function benchHistory(target: Target, options: Options): Promise<HistorySample[]> {
