@@ -71,7 +71,7 @@ const ORDER = `Imports run one way: ${draw(LAYERS)}.`
 const SERVER_ORDER = `${ORDER} Inside src/server: ${draw(SERVER_LAYERS)}.`
 const CLI_ORDER = `${ORDER} Inside src/cli: ${draw(CLI_LAYERS)}.`
 const BROWSER =
-  'src/console/page runs in a browser: it calls the server and imports only src/transfer, amounts.ts, mark-keys.ts, marker-keys.ts, write-message.ts, peer-metrics.ts and thresholds.ts.'
+  'src/console/page runs in a browser: it calls the server and imports only src/transfer, amounts.ts, mark-keys.ts, write-message.ts, peer-metrics.ts and thresholds.ts.'
 
 /** Globals that pure code must not use, grouped by reason. */
 const IMPURE_GLOBALS = {
@@ -247,7 +247,6 @@ export default {
           '!**/transfer/*.ts',
           '!**/base/amounts.ts',
           '!**/base/mark-keys.ts',
-          '!**/base/marker-keys.ts',
           '!**/base/write-message.ts',
           '!**/diagnosis/',
           '!**/diagnosis/peer-metrics.ts',

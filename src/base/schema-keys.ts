@@ -6,7 +6,6 @@
 
 import type { Key } from './key.ts'
 import { isMarkKey } from './mark-keys.ts'
-import { isMarkerKey } from './marker-keys.ts'
 import { QUOTA_PREFIX } from './quota-keys.ts'
 import { TextFinder } from './text-finder.ts'
 
@@ -62,10 +61,9 @@ export function overlapsFolder(pattern: string, folder: Key): boolean {
   return isFolderPattern(pattern) && names.every((name, i) => nameMatcher(wanted[i] ?? '')(name))
 }
 
-/** No schema applies to schemas, quotas, marks or markers, so a wide pattern cannot block them. */
+/** No schema applies to schemas, quotas or marks, so a wide pattern cannot block them. */
 function isReserved(key: Key): boolean {
-  if (isMarkKey(key) || isMarkerKey(key)) return true
-  return key.startsWith(SCHEMA_PREFIX) || key.startsWith(QUOTA_PREFIX)
+  return isMarkKey(key) || key.startsWith(SCHEMA_PREFIX) || key.startsWith(QUOTA_PREFIX)
 }
 
 /** Returns a test for one name, in which each `*` of the pattern may stand for anything. */

@@ -1,6 +1,9 @@
 /** The console's API for undo and for past states. Keys and values are base64. */
 
-/** `api/preview` and `api/revert` cover a range in steps. Each returns where the next starts. */
+/**
+ * `api/preview` compares one step of a range, and `api/revert` writes one transaction. Each returns
+ * where the next starts.
+ */
 export interface RevertRequest {
   readonly key: string
   readonly isFolder: boolean
@@ -16,19 +19,14 @@ export interface RevertRequest {
    */
   readonly base?: number
   /**
-   * A revision from just before the first step. A step compares the keys as they were then, so a
-   * repeated step has the same work, and reports its earlier writes too. It also names the write's
-   * markers, so every step must give the same one. Defaults to now.
+   * A revision from just before the write. A request compares the keys as they were then, so its
+   * repeat after a lost response finds the same keys, and reports them. Defaults to now.
    */
   readonly since?: number
-  /** The `next` of the previous step. */
+  /** The `next` of the previous response. */
   readonly after?: string
-  /** The `lease` of the previous step. */
-  readonly lease?: string | undefined
-  /** With `entries`: a later step has more of them. */
-  readonly hasMore?: boolean
-  /** With `entries`: the last key of all steps. */
-  readonly lastKey?: string
+  /** The user allows several transactions, if one cannot hold the write. */
+  readonly inParts?: boolean
 }
 
 /**
@@ -50,6 +48,10 @@ export type Kind = (typeof KINDS)[number]
 /** The most keys that one step compares. */
 export const STEP_KEYS = 2000
 
+/** The most entries of one write, and the most bytes of their keys and values. */
+export const WRITE_KEYS = 10_000
+export const WRITE_BYTES = 2 * 1024 * 1024
+
 /** The most keys of one kind that a response names. */
 export const SAMPLES_MAX = 50
 
@@ -58,6 +60,11 @@ export interface PreviewResponse {
   readonly revision: number
   readonly counts: Readonly<Record<Kind, number>>
   readonly samples: readonly RevertSample[]
+  /** The size of the changes in a transaction, and the most that one holds. */
+  readonly bytes: number
+  readonly limit: { readonly keys: number; readonly bytes: number }
+  /** The entries of an import that would be written. The write needs no others. */
+  readonly writtenKeys: readonly string[]
   readonly quotas: readonly QuotaNeed[]
   /** Whether the user's permissions hide a part of the folder. */
   readonly isPartial: boolean
@@ -96,7 +103,11 @@ export interface Excerpt {
   readonly revision: number
 }
 
-export interface RevertResponse {
+/** `needs-parts`: nothing was written, because the request lacks `inParts`. */
+export type RevertResponse = RevertResult | { readonly type: 'needs-parts' }
+
+export interface RevertResult {
+  readonly type: 'written'
   readonly reverted: number
   /** The keys that somebody else changed first, and those too large for a guarded write. */
   readonly conflict: LeftKeys
@@ -104,14 +115,8 @@ export interface RevertResponse {
   readonly badValue: LeftKeys
   /** The keys that the user may not write. */
   readonly denied: LeftKeys
-  /** The revisions that this step wrote. */
+  /** The revisions that the request wrote. */
   readonly revisions: readonly number[]
-  /** The step failed, and one of its transactions may still take effect. */
-  readonly isInDoubt: boolean
-  /** The reason why the step did not finish. `next` then repeats it. */
-  readonly error: string | null
-  /** Holds the markers that make followers wait for the last step; see `write-markers.ts`. */
-  readonly lease?: string | undefined
   readonly next: string | null
 }
 

@@ -12,8 +12,6 @@ import { isUtf8 } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import { endOfPrefix } from '../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../base/key.ts'
-import { halfWrittenText, isMarkerKey, revisionBefore } from '../base/marker-keys.ts'
-import { isRefusal } from '../client/errors/refusals.ts'
 import type { WireRange } from '../client/reads/key-pages.ts'
 import { decodeKeyValue, type KeyValue } from '../codec/generated/mvccpb.ts'
 import type { HttpReply, HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'
@@ -132,30 +130,16 @@ export class PlainValues {
     return { reply: errorReply(new StatusError(STATUS.NOT_FOUND, 'no such key')), revision, ranges }
   }
 
-  /** Until a write of several transactions has finished, a folder keeps its earlier records. */
   async #records(
     range: WireRange,
     request: HttpRequest,
     response: HttpResponse,
-    revision = 0,
   ): Promise<{ readonly records: readonly KeyValue[]; readonly revision: number }> {
-    const asked = { ...range, revision, limit: FOLDER_KEYS }
+    const asked = { ...range, limit: FOLDER_KEYS }
     const { header, kvs, more } = await this.#keys.range(asked, request, response)
     const bytes = kvs.reduce((sum, { length }) => sum + length, 0)
     if (more || (bytes > FOLDER_BYTES && kvs.length > 1)) throw TOO_LARGE
-    const all = kvs.map(decodeKeyValue)
-    const markers = range.rangeEnd === '' ? [] : all.filter(({ key }) => isMarkerKey(key))
-    const before = revisionBefore(markers)
-    if (before === undefined) return { records: all, revision: header?.revision ?? 0 }
-    try {
-      const { records } = await this.#records(range, request, response, before)
-      return { records, revision: header?.revision ?? 0 }
-    } catch (error) {
-      if (!isRefusal(error, 'compacted')) throw error
-      const isLive = markers.some(({ lease }) => lease !== 0n)
-      const reason = isLive ? 'a write is under way; try again' : halfWrittenText(before)
-      throw new StatusError(STATUS.UNAVAILABLE, `the folder is half-written: ${reason}`)
-    }
+    return { records: kvs.map(decodeKeyValue), revision: header?.revision ?? 0 }
   }
 }
 

@@ -1,11 +1,12 @@
 /**
- * Changes received from the source and not yet written to the target. Only the last change of each
- * key is kept, so a lagging target catches up in a few large steps. Each step ends on a revision
- * boundary, unless that revision is very large.
+ * Changes received from the source and not yet written to the target. Revisions are merged into
+ * steps for as long as one transaction holds them, so a lagging target catches up quickly, and never
+ * shows a part of a revision that fits. A step keeps only the last change of each key.
  */
 
 import type { Key } from '../base/key.ts'
-import type { TargetChange } from './differences.ts'
+import type { TxnLimits } from '../revert/txn-limits.ts'
+import { changeBytes, type TargetChange } from './differences.ts'
 
 export interface SourceStep {
   readonly changes: readonly TargetChange[]
@@ -28,44 +29,66 @@ const WAITING_BYTES_MAX = 8 * 1024 * 1024
 /** The memory that a change takes besides its key and value. */
 const CHANGE_BYTES = 100
 
+interface OpenStep extends Omit<MergedStep, 'changes'> {
+  readonly changes: Map<Key, TargetChange>
+  /** Counts the replaced changes too, because they may still share memory with the others. */
+  readonly bytes: number
+}
+
 export class Backlog {
-  #changes = new Map<Key, TargetChange>()
-  #bytes = 0
+  readonly #limits: Pick<TxnLimits, 'holds'>
+  readonly #steps: OpenStep[] = []
   #revision = 0
   #changedAt = 0
-  #isPartial = false
-  #hasUpdate = false
   #wake: () => void = () => undefined
 
-  /** Resolves when the backlog has room for more. */
-  async add({ changes, revision, isPartial }: SourceStep): Promise<void> {
-    for (const change of changes) {
-      this.#changes.set(change.key, change)
-      this.#bytes += CHANGE_BYTES + change.key.length + (change.value?.length ?? 0)
-    }
-    this.#revision = Math.max(this.#revision, revision)
-    if (changes.length > 0) this.#changedAt = revision
-    this.#isPartial = isPartial
-    this.#hasUpdate = true
-    this.#wake()
-    while (this.#bytes > WAITING_BYTES_MAX) await this.#nextWake()
+  constructor(limits: Pick<TxnLimits, 'holds'>) {
+    this.#limits = limits
   }
 
-  /** Takes the whole backlog, waiting if it is empty. The step may only advance the revision. */
+  /** Takes one step for each revision. Resolves when the backlog has room for more. */
+  async add(steps: readonly SourceStep[]): Promise<void> {
+    for (const step of steps) this.#merge(step)
+    this.#wake()
+    while (this.#memoryBytes() > WAITING_BYTES_MAX) await this.#nextWake()
+  }
+
+  /** Takes the oldest step, waiting if there is none. The step may only advance the revision. */
   async take(): Promise<MergedStep> {
-    while (!this.#hasUpdate) await this.#nextWake()
-    const changes = [...this.#changes.values()]
-    const step = {
-      changes,
+    for (;;) {
+      const step = this.#steps.shift()
+      if (step !== undefined) {
+        const { changes, revision, changedAt, isPartial } = step
+        this.#wake()
+        return { changes: [...changes.values()], revision, changedAt, isPartial }
+      }
+      await this.#nextWake()
+    }
+  }
+
+  #merge({ changes, revision, isPartial }: SourceStep): void {
+    const bytes = changes.reduce((sum, change) => sum + changeBytes(change), 0)
+    const last = this.#steps.at(-1)
+    const joins =
+      last !== undefined &&
+      (changes.length === 0 ||
+        this.#limits.holds({ keys: last.changes.size + changes.length, bytes: last.bytes + bytes }))
+    const earlier = joins ? this.#steps.pop() : undefined
+    const merged = earlier?.changes ?? new Map<Key, TargetChange>()
+    for (const change of changes) merged.set(change.key, change)
+    this.#revision = Math.max(this.#revision, revision)
+    if (changes.length > 0) this.#changedAt = revision
+    this.#steps.push({
+      changes: merged,
+      bytes: (earlier?.bytes ?? 0) + bytes,
       revision: this.#revision,
       changedAt: this.#changedAt,
-      isPartial: this.#isPartial,
-    }
-    this.#changes = new Map()
-    this.#bytes = 0
-    this.#hasUpdate = false
-    this.#wake()
-    return step
+      isPartial,
+    })
+  }
+
+  #memoryBytes(): number {
+    return this.#steps.reduce((sum, one) => sum + one.bytes + one.changes.size * CHANGE_BYTES, 0)
   }
 
   #nextWake(): Promise<void> {

@@ -63,3 +63,16 @@ export async function* compareKeys(
 function isCopy(found: KeyValue | undefined, value: Uint8Array): boolean {
   return found?.lease === 0n && Buffer.compare(found.value, value) === 0
 }
+
+/** The most bytes that an operation adds to a request, apart from its keys and its value. */
+const OPERATION_OVERHEAD = 24
+
+/** Estimates a change's share of a transaction. */
+export function changeBytes(change: {
+  readonly key?: Key | undefined
+  readonly rangeEnd?: Key | undefined
+  readonly value?: Uint8Array | undefined
+}): number {
+  const { key = '', rangeEnd = '', value } = change
+  return key.length + rangeEnd.length + (value?.length ?? 0) + OPERATION_OVERHEAD
+}

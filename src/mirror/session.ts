@@ -12,7 +12,7 @@ import { areExpiries } from './leases.ts'
 import type { CopyPosition } from './position-key.ts'
 import type { CarriedUsers, CutoverSummary, SessionParts } from './options.ts'
 import { rangeUnder, readableKey, sourceRange } from './sections.ts'
-import { stepOf, WHOLE_REVISION_BYTES } from './source-watch.ts'
+import { stepsOf, WHOLE_REVISION_BYTES } from './source-watch.ts'
 import type { TargetWriter } from './target-writer.ts'
 
 /** How often to poll the source's revision. */
@@ -38,7 +38,7 @@ export class ImportSession {
   async run(): Promise<CutoverSummary> {
     const { revision, copied } = this.#writer.position
     if (revision === 0 || copied !== undefined) await this.#copy()
-    const backlog = new Backlog()
+    const backlog = new Backlog(this.#writer.limits)
     let onCreated: (askProgress: () => void) => void = () => undefined
     const created = new Promise<() => void>((resolve) => (onCreated = resolve))
     try {
@@ -103,9 +103,9 @@ export class ImportSession {
     const answers = watchOnce(source, [watch], { wholeBytes: WHOLE_REVISION_BYTES })
     for (;;) {
       const { response, askProgress } = (await answers.next()).value
-      const step = stepOf(response, sections)
+      const steps = stepsOf(response, sections)
       if (response.created) onCreated(askProgress)
-      else await backlog.add(step)
+      else await backlog.add(steps)
     }
   }
 

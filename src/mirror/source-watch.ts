@@ -17,20 +17,26 @@ export class CompactedError extends Error {
   override readonly name = 'CompactedError'
 }
 
-export function stepOf(response: WatchResponse, sections: readonly Section[]): SourceStep {
+/** Returns one step for each revision, or a step without changes for a report of progress. */
+export function stepsOf(response: WatchResponse, sections: readonly Section[]): SourceStep[] {
   const { header, events, canceled, compactRevision, cancelReason, fragment } = response
   if (compactRevision > 0) throw new CompactedError()
   if (canceled) throw new CallError(STATUS.UNAVAILABLE, `the watch was cancelled: ${cancelReason}`)
-  const changes: TargetChange[] = []
-  // The header has the current revision, which may be ahead of the events.
-  let revision = events.length === 0 ? (header?.revision ?? 0) : 0
+  // Beside events, the header's revision is the current one, which may be ahead of them.
+  if (events.length === 0)
+    return [{ changes: [], revision: header?.revision ?? 0, isPartial: false }]
+  const revisions = new Map<number, TargetChange[]>()
   for (const { type, kv } of events) {
     if (kv === undefined) continue
     const { key: sourceKey, value, modRevision } = decodeKeyValue(kv)
-    revision = Math.max(revision, modRevision)
+    const changes = revisions.get(modRevision) ?? []
+    revisions.set(modRevision, changes)
     const key = isPositionKey(sourceKey) ? undefined : targetKey(sections, sourceKey)
     if (key === undefined) continue
     changes.push({ key, value: type === Event_EventType.DELETE ? undefined : value })
   }
-  return { changes, revision: fragment ? revision - 1 : revision, isPartial: fragment }
+  return [...revisions].map(([revision, changes], at) => {
+    const isPartial = fragment && at === revisions.size - 1
+    return { changes, revision: isPartial ? revision - 1 : revision, isPartial }
+  })
 }

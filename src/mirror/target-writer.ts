@@ -4,16 +4,16 @@
  * process takes over.
  */
 
-import { inBatches } from '../base/batches.ts'
 import type { Key } from '../base/key.ts'
-import { isRefusal } from '../client/errors/refusals.ts'
 import {
   Compare_CompareTarget as CompareTarget,
   type CompareInput,
   type RequestOpInput,
 } from '../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue } from '../codec/generated/mvccpb.ts'
-import type { TargetChange } from './differences.ts'
+import { isTooLarge, TxnLimits } from '../revert/txn-limits.ts'
+import { treeOf } from '../revert/txn-tree.ts'
+import { changeBytes, type TargetChange } from './differences.ts'
 import {
   decodeProgress,
   encodeProgress,
@@ -23,10 +23,6 @@ import {
   type RecordedCutover,
 } from './position-key.ts'
 import type { SessionParts } from './options.ts'
-
-/** Stays below etcd's default request limit of 1.5 MiB. */
-const TXN_BYTES = 1024 * 1024
-const TXNS_AT_ONCE = 8
 
 const TAKEN = 'another import of the same keys has taken over'
 
@@ -38,12 +34,14 @@ export class PositionKeyChangedError extends Error {
 }
 
 export class TargetWriter {
+  readonly limits: TxnLimits
   readonly #session: SessionParts
   readonly #key: Key
   #progress: ImportProgress
   #modRevision: number
 
   private constructor(session: SessionParts, progress: ImportProgress, modRevision: number) {
+    this.limits = new TxnLimits({ maxTxnOps: session.maxTxnOps })
     this.#session = session
     this.#key = positionKeyOf(progress.sections)
     this.#progress = progress
@@ -76,12 +74,7 @@ export class TargetWriter {
    * the position is written last, so that an interrupted write is repeated.
    */
   async write(changes: readonly TargetChange[], position: CopyPosition): Promise<void> {
-    const parts = this.#split(changes.map(requestOf))
-    const progress = { ...this.#progress, position }
-    if (parts.length > 1) {
-      await this.#commitAll(parts)
-      await this.#commitProgress([], progress)
-    } else await this.#commitProgress(parts[0] ?? [], progress)
+    await this.#writeAll(changes.map(requestOf), { ...this.#progress, position })
   }
 
   /** Attaches keys to their leases. */
@@ -89,26 +82,29 @@ export class TargetWriter {
     const puts = [...leases].map(([key, lease]): RequestOpInput => {
       return { request: { case: 'requestPut', value: { key, lease, ignoreValue: true } } }
     })
-    await this.#commitAll(this.#split(puts))
+    await this.#writeAll(puts)
   }
 
   /** Marks the import as over, so that it does not restart. */
   async end(cutover: RecordedCutover): Promise<void> {
-    await this.#commitProgress([], { ...this.#progress, isOver: true, cutover })
+    await this.#writeAll([], { ...this.#progress, isOver: true, cutover })
   }
 
-  /**
-   * Splits operations into as few transactions as the limits allow, leaving room for the position
-   * key.
-   */
-  #split(operations: readonly RequestOpInput[]): RequestOpInput[][] {
-    const limits = { maxItems: this.#session.maxTxnOps - 1, maxBytes: TXN_BYTES }
-    return [...inBatches(operations, limits, sizeOf)]
-  }
-
-  async #commitAll(parts: readonly RequestOpInput[][]): Promise<void> {
-    for (let at = 0; at < parts.length; at += TXNS_AT_ONCE) {
-      await Promise.all(parts.slice(at, at + TXNS_AT_ONCE).map((part) => this.#commit(part)))
+  /** Uses as few transactions as the limits allow. The last one also records `next`. */
+  async #writeAll(operations: readonly RequestOpInput[], next?: ImportProgress): Promise<void> {
+    for (let rest = operations; ;) {
+      const { part, size } = this.limits.firstPart(rest, operationBytes)
+      const { roots } = treeOf(part, this.limits.ops)
+      const isLast = part.length === rest.length
+      try {
+        if (isLast && next) await this.#commitProgress(roots, next)
+        else if (roots.length > 0) await this.#commit(roots)
+      } catch (error) {
+        if (this.limits.learn(error, size)) continue
+        throw isTooLarge(error) ? new Error(tooLargeText(part)) : error
+      }
+      if (isLast) return
+      rest = rest.slice(part.length)
     }
   }
 
@@ -129,10 +125,7 @@ export class TargetWriter {
     const targetUnion = { case: 'modRevision', value: this.#modRevision } as const
     const isUnchanged: CompareInput = { key: this.#key, target: CompareTarget.MOD, targetUnion }
     const request = { compare: [isUnchanged], success }
-    const { succeeded, header } = await this.#session.to.kv.txn(request).catch((error: unknown) => {
-      const isTooLarge = isRefusal(error, 'request-too-large', 'message-too-large')
-      throw isTooLarge ? new Error(tooLargeText(success)) : error
-    })
+    const { succeeded, header } = await this.#session.to.kv.txn(request)
     if (!succeeded) throw new PositionKeyChangedError(TAKEN)
     return header?.revision ?? 0
   }
@@ -149,9 +142,7 @@ function requestOf({ key, rangeEnd, value }: TargetChange): RequestOpInput {
   return { request: { case: 'requestPut', value: { key, value } } }
 }
 
-function sizeOf({ request }: RequestOpInput): number {
-  if (request?.case === 'requestDeleteRange') return request.value.key?.length ?? 0
-  if (request?.case !== 'requestPut') return 0
-  const { key, value } = request.value
-  return (key?.length ?? 0) + (value?.length ?? 0)
+function operationBytes({ request }: RequestOpInput): number {
+  if (request?.case === 'requestPut') return changeBytes(request.value)
+  return request?.case === 'requestDeleteRange' ? changeBytes(request.value) : 0
 }

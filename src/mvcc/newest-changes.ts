@@ -2,7 +2,6 @@
 
 import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
-import { isMarkerKey } from '../base/marker-keys.ts'
 import { entriesOf, newestMain, type KeyEntry, type KeyIndex } from './key-index.ts'
 import { isBefore } from './revision.ts'
 import type { TreeIndex } from './tree-index.ts'
@@ -20,7 +19,7 @@ export interface PastChange extends KeyEntry {
  */
 const TIES_MAX = 1000
 
-/** Returns at most `max` (>= 1) changes, newest first, without markers and compacted ones. */
+/** Returns at most `max` (>= 1) changes, newest first, without compacted ones. */
 export function newestChanges(
   index: Pick<TreeIndex, 'visitNewest'>,
   range: KeyRange,
@@ -35,7 +34,6 @@ export function newestChanges(
     return ties < TIES_MAX ? last.main : last.main + 1
   }
   index.visitNewest(range, floor, (key, keyIndex) => {
-    if (isMarkerKey(key)) return
     if (newestMain(keyIndex) === floor()) ties++
     const entries = readableEntries(keyIndex, max + 1, compacted)
     for (let at = entries.length - 1; at >= 0; at--) {

@@ -2,7 +2,6 @@
 
 import { rangeEnd, rangeStart, type KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
-import { isMarkerKey } from '../base/marker-keys.ts'
 import { countUpTo, entryAt, type KeyIndex } from './key-index.ts'
 import type { PastChange } from './newest-changes.ts'
 import type { Revision } from './revision.ts'
@@ -44,8 +43,8 @@ export async function pastChanges(
 }
 
 /**
- * Visits the keys in the range that changed after the revision `after()`, in key order, and
- * skips markers. `visit` returns its work, in changes read.
+ * Visits the keys in the range that changed after the revision `after()`, in key order.
+ * `visit` returns its work, in changes read.
  */
 export async function visitChanged(
   index: TreeIndex,
@@ -61,7 +60,7 @@ export async function visitChanged(
     let work = 0
     next = undefined
     index.ascendChanged(start, end, after(), (key, entries) => {
-      if (work < SLICE_WORK) work += isMarkerKey(key) ? 1 : visit(key, entries)
+      if (work < SLICE_WORK) work += visit(key, entries)
       else next = key
       return next === undefined
     })

@@ -9,7 +9,6 @@
 
 import { rangeContains, rangeEnd, rangeStart } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
-import { isMarkerKey } from '../base/marker-keys.ts'
 import type { EncodedKeyValue } from './kv.ts'
 import type { PastChange } from './newest-changes.ts'
 import { changesOfKey, type ChangeQuery } from './past-changes.ts'
@@ -142,7 +141,7 @@ class BackwardScan {
   /** The index decides, because the store may still have records that are compacted. */
   #changeAt(key: Key, { main, sub }: Revision): PastChange | undefined {
     const { range, compacted } = this.#query
-    const entries = rangeContains(range, key) && !isMarkerKey(key) && this.#store.index.get(key)
+    const entries = rangeContains(range, key) && this.#store.index.get(key)
     if (!entries) return undefined
     const before = { main, sub: sub + 1 }
     const [change] = changesOfKey(key, entries, { before, max: 1, compacted }, main - 1)

@@ -10,7 +10,6 @@
 
 import type { Key } from '../base/key.ts'
 import { isMarkKey } from '../base/mark-keys.ts'
-import { isMarkerKey } from '../base/marker-keys.ts'
 import type { KeyValue } from '../codec/generated/mvccpb.ts'
 import { type KeyPages, PageCursor } from '../client/reads/key-pages.ts'
 
@@ -74,14 +73,23 @@ export interface LaterChange {
   readonly reviewed: KeyValue | undefined
 }
 
+/**
+ * Whether a key was left by a large write of release 0.12.0. Programs of that release reject the
+ * folder while it exists, so no wanted state includes such a key.
+ */
+export function isLeftover(key: Key): boolean {
+  return /\.quorate-writing-[\da-f]{1,16}$/.test(key)
+}
+
 /** Compares one key. */
 export function differenceOf(
   key: Key,
-  past: KeyValue | undefined,
+  wanted: KeyValue | undefined,
   now: KeyValue | undefined,
   change: LaterChange | undefined,
 ): Difference | undefined {
-  if (isSame(past, now) || isMarkerKey(key)) return undefined
+  const past = isLeftover(key) ? undefined : wanted
+  if (isSame(past, now)) return undefined
   return { kind: isMarkKey(key) ? 'leased' : kindOf(past, now, change), key, past, now }
 }
 

@@ -8,30 +8,22 @@ import { hasCode } from '../client/transport/client-call.ts'
 import type { EtcdClient } from '../client/etcd-client.ts'
 import { changePages } from '../client/reads/history.ts'
 import { keyPages, type KeyPages, type WireRange } from '../client/reads/key-pages.ts'
-import { LeaseRenewals } from '../client/leases/lease-renewals.ts'
 import { waitForWrites } from '../client/retries/memory-stop-errors.ts'
 import { isRefusal } from '../client/errors/refusals.ts'
 import { limitedRetries, type Retries } from '../client/retries/retries.ts'
 import { isTemporary } from '../client/retries/retry-policy.ts'
+import { READS_IN_FLIGHT, type WritePort } from './guarded-writer.ts'
 import type { KeySelection } from './key-selection.ts'
-import type { MarkerPort } from './write-markers.ts'
 
 /** The pauses between this many attempts add up to about 8 seconds, enough for an election. */
 const ATTEMPTS = 14
-/** A renewal on a frozen member must leave time to try another. */
-const RENEWAL_TIMEOUT_MS = 1500
-/** Limits the memory of the responses, since each value may be large. */
-const READS_IN_FLIGHT = 16
 
-export class RemoteKeys implements MarkerPort {
-  /** The highest revision in a transaction's response. It also covers a lost earlier attempt. */
+export class RemoteKeys implements WritePort {
+  /** The highest revision in a response. A read counts too, because it may confirm a lost write. */
   lastRevision = 0
   readonly #client: EtcdClient
   readonly #signal: AbortSignal | undefined
   readonly #onMemoryStop: (() => void) | undefined
-  #renewals: LeaseRenewals | undefined
-  /** The transactions in flight share one wait. */
-  #stopEnded: Promise<boolean> | undefined
 
   /**
    * Once `signal` aborts, reads fail at their next page, and no more writes are sent.
@@ -43,42 +35,26 @@ export class RemoteKeys implements MarkerPort {
     this.#onMemoryStop = onMemoryStop
   }
 
-  range(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {
-    return this.#client.kv.range(request)
+  async range(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {
+    return this.#noted(await this.#client.kv.range(request))
   }
 
   async txn(request: pb.TxnRequestInput): Promise<pb.TxnResponse> {
     for (;;) {
       this.#signal?.throwIfAborted()
       try {
-        const response = await this.#client.kv.txn(request)
-        this.lastRevision = Math.max(this.lastRevision, response.header?.revision ?? 0)
-        return response
+        return this.#noted(await this.#client.kv.txn(request))
       } catch (error) {
         if (!isRefusal(error, 'memory-stop')) throw error
-        if (!(await (this.#stopEnded ??= this.#outlastStop()))) throw error
+        this.#onMemoryStop?.()
+        if (!(await waitForWrites(this.#client.maintenance, this.#signal))) throw error
       }
     }
   }
 
-  /** A wait that fails is kept, so that the remaining writes fail at once. */
-  async #outlastStop(): Promise<boolean> {
-    this.#onMemoryStop?.()
-    const hasEnded = await waitForWrites(this.#client.maintenance, this.#signal)
-    if (hasEnded) this.#stopEnded = undefined
-    return hasEnded
-  }
-
-  async grant(ttl: number): Promise<bigint> {
-    return (await this.#client.lease.leaseGrant({ ttl })).id
-  }
-
-  renew(lease: bigint): Promise<unknown> {
-    return (this.#renewals ??= new LeaseRenewals(this.#client, RENEWAL_TIMEOUT_MS)).renew(lease)
-  }
-
-  revoke(id: bigint): Promise<unknown> {
-    return this.#client.lease.leaseRevoke({ id })
+  #noted<Response extends pb.RangeResponse | pb.TxnResponse>(response: Response): Response {
+    this.lastRevision = Math.max(this.lastRevision, response.header?.revision ?? 0)
+    return response
   }
 
   retries(): Retries {

@@ -10,16 +10,14 @@ import {
   type DifferenceKind,
   type DifferencePages,
 } from './differences.ts'
+import { changeOf } from './guarded-change.ts'
 import {
   GuardedWriter,
-  type GuardedChange,
+  type WriteListener,
+  type WriteOptions,
   type WriteOutcome,
   type WritePort,
 } from './guarded-writer.ts'
-import type { WriteMarkers } from './write-markers.ts'
-
-/** Transactions in flight. They share the syncs of the Raft log. */
-const WINDOW = 8
 
 export interface Preview {
   readonly counts: Readonly<Record<DifferenceKind, number>>
@@ -29,22 +27,9 @@ export interface Preview {
 
 export type RevertOutcome = WriteOutcome | 'leased'
 
-export interface RevertListener {
+export interface RevertListener extends WriteListener {
   /** Called once for each key that differs, in no particular order. */
   onOutcome(key: Key, outcome: RevertOutcome): void
-  onRevision?(revision: number): void
-}
-
-export interface RevertOptions {
-  /** Gets the keys of each batch before it is sent, unless all changes fit one transaction. */
-  readonly markers?: Pick<WriteMarkers, 'cover'>
-  /** Set it if the pages are only one step of a larger write. */
-  readonly isStep?: boolean
-}
-
-interface Batch {
-  readonly changes: readonly GuardedChange[]
-  readonly isLast: boolean
 }
 
 /** Counts the differences, and keeps `samplesPerKind` of each kind. */
@@ -59,65 +44,20 @@ export async function previewOf(pages: DifferencePages, samplesPerKind: number):
   return { counts, samples }
 }
 
-/**
- * Writes the differences. After a failure it starts no more transactions, and rejects once those in
- * flight have ended, so the listener has received everything that is known.
- */
+/** Writes the differences as one transaction, or in parts if they need that and may. */
 export async function revert(
   pages: DifferencePages,
   port: WritePort,
   listener: RevertListener,
-  { markers, isStep = false }: RevertOptions = {},
+  options: WriteOptions,
 ): Promise<void> {
-  let isSplit = isStep
-  const mark = async (changes: readonly GuardedChange[]): Promise<void> =>
-    markers?.cover(changes.map(({ key }) => key))
-  const writer = new GuardedWriter(port, {
-    onOutcome: (key, outcome) => listener.onOutcome(key, outcome),
-    onRevision: (revision) => listener.onRevision?.(revision),
-    onSplit: mark,
-  })
-  const inFlight = new Set<Promise<unknown>>()
-  const failures: unknown[] = []
-  try {
-    for await (const { changes, isLast } of batchesOf(pages, writer, listener)) {
-      if (inFlight.size === WINDOW) await Promise.race(inFlight)
-      if (failures.length > 0) break
-      isSplit ||= !isLast
-      if (isSplit && markers) await mark(changes)
-      const written: Promise<unknown> = writer
-        .write(changes)
-        .catch((error: unknown) => failures.push(error))
-        .finally(() => inFlight.delete(written))
-      inFlight.add(written)
-    }
-  } finally {
-    await Promise.all(inFlight)
-  }
-  if (failures.length > 0) throw failures[0]
-}
-
-/** Fills batches across pages, so that a small revert is one atomic transaction. */
-async function* batchesOf(
-  pages: DifferencePages,
-  writer: GuardedWriter,
-  listener: RevertListener,
-): AsyncGenerator<Batch, void> {
-  let pending: GuardedChange[] = []
+  const writer = new GuardedWriter(port, listener, options)
   for await (const differences of pages) {
     for (const difference of differences) {
       const { key, kind } = difference
-      if (isWritten(difference)) pending.push(changeOf(difference))
+      if (isWritten(difference)) await writer.add(changeOf(difference))
       else listener.onOutcome(key, kind === 'leased' ? kind : 'conflict')
     }
-    const batches = writer.batchesOf(pending)
-    pending = batches.pop() ?? []
-    for (const changes of batches) yield { changes, isLast: false }
   }
-  if (pending.length > 0) yield { changes: pending, isLast: true }
-}
-
-function changeOf({ key, past, now }: Difference): GuardedChange {
-  // Copy the value: a view would keep its whole page in memory.
-  return { key, value: past && Buffer.from(past.value), modRevision: now?.modRevision ?? 0 }
+  await writer.flush()
 }

@@ -3,12 +3,11 @@
 import { recordBytesOf } from '../base/quota-keys.ts'
 import type { QuotaRoom } from '../codec/generated/settingspb.ts'
 import { isWritten, type Difference } from './differences.ts'
-import { BATCH_KEYS } from './guarded-writer.ts'
 
 export interface Growth {
   /** The keys created, less those deleted. */
   keys: number
-  /** The highest `keys` after a transaction: later deletions make no room for earlier puts. */
+  /** The highest `keys` on the way. In a write in parts, later deletions make no room for puts. */
   peakKeys: number
   /** A deletion frees no bytes, and adds a record of its own. */
   bytes: number
@@ -23,7 +22,6 @@ export interface RoomNeed {
 
 export class RoomForecast {
   readonly #needs: readonly RoomNeed[]
-  #count = 0
 
   constructor(rooms: readonly QuotaRoom[]) {
     this.#needs = rooms.map((room) => {
@@ -37,20 +35,15 @@ export class RoomForecast {
       for (const { room, growth } of this.#needs) {
         if (!key.startsWith(room.key)) continue
         growth.keys += Number(past !== undefined) - Number(now !== undefined)
+        growth.peakKeys = Math.max(growth.peakKeys, growth.keys)
         growth.bytes += recordBytesOf(key, past?.value)
         if (past !== undefined) growth.peakBytes = growth.bytes
       }
-      if (++this.#count % BATCH_KEYS === 0) this.#endTransaction()
     }
   }
 
   /** Returns the quotas that the writes concern. */
   finish(): RoomNeed[] {
-    this.#endTransaction()
     return this.#needs.filter(({ growth }) => growth.bytes > 0)
-  }
-
-  #endTransaction(): void {
-    for (const { growth } of this.#needs) growth.peakKeys = Math.max(growth.peakKeys, growth.keys)
   }
 }

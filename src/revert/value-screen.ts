@@ -6,7 +6,7 @@ import { SCHEMA_PREFIX } from '../base/schema-keys.ts'
 import type { CheckedValue, CheckResponse, QuotaRoom } from '../codec/generated/settingspb.ts'
 import { isRefusal } from '../client/errors/refusals.ts'
 import { isWritten, type Difference } from './differences.ts'
-import { exceeds } from './guarded-writer.ts'
+import { exceeds } from './guarded-change.ts'
 
 export type CheckPort = (values: readonly CheckedValue[]) => Promise<CheckResponse>
 
@@ -29,6 +29,11 @@ export class ValueScreen {
   /** Returns the room in the quotas that the user may see. */
   async rooms(): Promise<readonly QuotaRoom[]> {
     return (await this.#limits()).rooms
+  }
+
+  /** Returns the server's --max-request-bytes. etcd does not report it. */
+  async maxRequestBytes(): Promise<number | undefined> {
+    return (await this.#limits()).maxRequestBytes || undefined
   }
 
   /** Screens the guarded writes of these differences. */

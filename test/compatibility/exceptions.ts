@@ -15,4 +15,15 @@ export interface Exception {
 /** The release that the exceptions refer to. */
 export const EXCEPTIONS_SINCE: ReleaseName = '0.12.0'
 
-export const EXCEPTIONS: readonly Exception[] = []
+export const EXCEPTIONS: readonly Exception[] = [
+  {
+    name: 'a write that exceeds one transaction needs --in-parts',
+    reason: 'Nobody sees half of a write unless its author has agreed to that.',
+    covers: ({ kind, question, path, old, now }) =>
+      ['a file of 64 MiB', '50,000 keys'].includes(kind) &&
+      question === 'quorate apply /a/ a.json --yes' &&
+      path === '.exit' &&
+      old === 0 &&
+      now === 1,
+  },
+]

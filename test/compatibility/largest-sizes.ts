@@ -34,6 +34,7 @@ export const LARGEST_SIZES: Surface<string> = {
     const answers: Answer[] = []
     for (const command of [
       'apply /a/ a.json --yes',
+      'apply /a/ a.json --yes --in-parts',
       'get /a/ --prefix',
       ...['yaml', 'json', 'env', 'properties'].map((format) => `export /a/ --format=${format}`),
     ]) {
@@ -44,7 +45,8 @@ export const LARGEST_SIZES: Surface<string> = {
         question: `quorate ${command}`,
         value: { exit: outcome.exit, stdout: isForPeople || hash('sha256', outcome.stdout) },
         isRefusal: isRefusal(outcome),
-        changesState: isForPeople,
+        // With --in-parts, it only reaches the state that 0.12.0 has without that flag.
+        changesState: isForPeople && !command.endsWith('--in-parts'),
       })
     }
     return answers

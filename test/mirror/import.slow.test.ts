@@ -194,6 +194,23 @@ describe('an import', () => {
     expect([...counts]).toEqual([1, count + 1])
   })
 
+  test('copies a revision of 3,000 keys as one, and learns the lower limit of its target', async () => {
+    const [from, to] = [await open(startServer()), await open(startServer({ maxTxnOps: 50 }))]
+    const { lag } = start(from, to, { maxTxnOps: 128 })
+    await until('the copy', () => lag.isInStep)
+    const groupOf = (_: unknown, group: number) => {
+      const putOf = (_put: unknown, n: number) => ({
+        request_put: { key: Buffer.from(`a/${group}/${n}`) },
+      })
+      return { request_txn: { success: Array.from({ length: 60 }, putOf) } }
+    }
+    await from.client.ok('KV.Txn', { success: Array.from({ length: 50 }, groupOf) })
+    await until('all keys', async () => Object.keys(await contentsOf(to)).length === 3000)
+    const folder = { key: Buffer.from('a/'), range_end: Buffer.from('a0') }
+    const { kvs } = await to.client.ok('KV.Range', folder)
+    expect(new Set(kvs.map((kv: Message) => String(kv['mod_revision']))).size).toBe(1)
+  })
+
   test("keeps a key of the target's own in a folder that the source deletes", async () => {
     const [from, to] = [await open(startServer()), await open(startServer())]
     for (let n = 0; n < 30; n++) await put(from, `a/${n}`, '')

@@ -5,14 +5,16 @@ import { expect, test } from 'vitest'
 import type { Key } from '../../src/base/key.ts'
 import { keyPages, type KeyPages } from '../../src/client/reads/key-pages.ts'
 import { differencesOf } from '../../src/revert/differences.ts'
-import type { WritePort } from '../../src/revert/guarded-writer.ts'
+import { PartsNeededError, type WritePort } from '../../src/revert/guarded-writer.ts'
 import { previewOf, revert, type RevertOutcome } from '../../src/revert/revert.ts'
+import { TxnLimits } from '../../src/revert/txn-limits.ts'
 import * as pb from '../../src/codec/generated/etcdserverpb.ts'
 import { decodeKeyValue } from '../../src/codec/generated/mvccpb.ts'
 import { applyDeleteRange, applyPut, applyTxn } from '../../src/server/apply/apply-txn.ts'
 import { executeRange } from '../server/support/whole-range.ts'
 import { etcdError } from '../../src/server/errors.ts'
 import { checkTxnRequest } from '../../src/server/services/kv/request-check.ts'
+import { withinOps } from '../../src/server/services/message-budget.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 import { MemoryKv } from '../server/support/memory-kv.ts'
 import {
@@ -74,7 +76,9 @@ class TestPort implements WritePort {
     const fault = this.faults.shift()
     if (fault === 'request lost') throw etcdError('timeout')
     const encoded = pb.encodeTxnRequest(input)
-    const request = pb.decodeTxnRequest(encoded)
+    const request = withinOps(pb.KVService.txn, pb.readTxnRequest, this.maxOps).codec.decode(
+      encoded,
+    )
     const error = checkTxnRequest(request, this.maxOps)
     if (error !== undefined) throw etcdError(error)
     if (encoded.length > this.maxBytes) throw etcdError('request-too-large')
@@ -129,13 +133,13 @@ test('a revert reaches the past, except for leased keys and keys that changed la
       base: port.pages(base, 14 - pageSize),
       now: now === base ? undefined : port.pages(now, 3),
     })
-    await revert(pages, port, {
-      onOutcome: (key, outcome) => {
-        expect(outcomes.has(key)).toBe(false)
-        outcomes.set(key, outcome)
-        seen.add(outcome)
-      },
-    })
+    const onOutcome = (key: Key, outcome: RevertOutcome): void => {
+      expect(outcomes.has(key)).toBe(false)
+      outcomes.set(key, outcome)
+      seen.add(outcome)
+    }
+    await revert(pages, port, { onOutcome }, { limits: new TxnLimits(), inParts: true })
+    if (maxOps === 128 && maxBytes === Infinity) expect(port.revision - last).toBeLessThan(2)
 
     for (const key of KEYS) {
       const [then, reviewed, started, raced, final] = [past, base, now, last, port.revision].map(
@@ -150,7 +154,9 @@ test('a revert reaches the past, except for leased keys and keys that changed la
       else if (reviewed[1] !== started[1]) expected = 'conflict'
       else if ((then[0]?.length ?? 0) > maxBytes) expected = 'too-large'
       else if (started[1] !== raced[1]) expected = 'conflict'
-      expect(outcomes.get(key), key).toBe(expected)
+      // After a lost request, the writer may find the conflict before it finds the size.
+      const isBoth = expected === 'too-large' && started[1] !== raced[1]
+      expect(isBoth ? [expected, 'conflict'] : [expected], key).toContain(outcomes.get(key))
       if (expected === 'reverted') expect(final[0], key).toBe(then[0])
       else expect(final, key).toEqual(raced)
     }
@@ -169,13 +175,62 @@ function afterDeletion(count: number): { port: TestPort; past: number } {
   return { port, past }
 }
 
-test('a revert of 127 keys is one revision, however its keys are paged', async () => {
-  const { port, past } = afterDeletion(127)
-  const revisions: number[] = []
-  const pages = differencesOf({ past: port.pages(past, 5), base: port.pages(past + 1) })
-  await revert(pages, port, { onOutcome: () => 0, onRevision: (one) => revisions.push(one) })
-  expect(revisions).toEqual([past + 2])
-  expect(port.state().size).toBe(127)
+/** Undoes the deletion of `afterDeletion`, and returns the keys that it reports as written. */
+async function restore(port: TestPort, past: number, inParts = false): Promise<Key[]> {
+  const written: Key[] = []
+  const onOutcome = (key: Key, outcome: RevertOutcome) =>
+    outcome === 'reverted' && written.push(key)
+  const pages = differencesOf({ past: port.pages(past, 99), base: port.pages(past + 1) })
+  await revert(pages, port, { onOutcome }, { limits: new TxnLimits(), inParts })
+  return written
+}
+
+test.each([
+  [10_000, 128],
+  [9000, 64],
+  [5000, 26],
+  [27, 10],
+  [4, 5],
+])('a revert of %i keys is one revision under --max-txn-ops=%i', async (count, maxOps) => {
+  const { port, past } = afterDeletion(count)
+  port.maxOps = maxOps
+  const last = `k${1e5 + count - 1}`
+  const before = port.apply([[last, 'theirs']])
+  const written = await restore(port, past)
+  expect([port.revision, port.state().size]).toEqual([before + 1, count])
+  expect([written.length, written.includes(k(last))]).toEqual([count - 1, false])
+})
+
+test.each([
+  ['its own limit', 10_001, {}],
+  ['--max-txn-ops', 28, { maxOps: 10 }],
+  ['the budget for messages', 10_000, { maxOps: 30 }],
+  ['--max-request-bytes', 100, { maxBytes: 2000 }],
+])('a revert beyond %s writes nothing, unless it may use parts', async (_, count, limits) => {
+  const { port, past } = afterDeletion(count)
+  Object.assign(port, limits)
+  await expect(restore(port, past)).rejects.toThrow(PartsNeededError)
+  expect(port.revision).toBe(past + 1)
+  expect(await restore(port, past, true)).toHaveLength(count)
+  expect(port.state().size).toBe(count)
+  expect(port.revision - (past + 1)).toBeLessThan(6)
+})
+
+test('a transaction that took effect is not sent again, since a quota may refuse it', async () => {
+  const { port, past } = afterDeletion(300)
+  const txn = port.txn.bind(port)
+  port.faults = ['request lost', 'response lost']
+  port.txn = (request) =>
+    port.faults.length > 0 ? txn(request) : Promise.reject(etcdError('no-space'))
+  expect(await restore(port, past)).toHaveLength(300)
+})
+
+test('a transaction that takes effect just before its repeat counts as written', async () => {
+  const { port, past } = afterDeletion(300)
+  const txn = port.txn.bind(port)
+  port.faults = ['request lost']
+  port.txn = (request) => txn(request).then(() => txn(request))
+  expect(await restore(port, past)).toHaveLength(300)
 })
 
 test('a preview counts every difference and keeps only the first ones', async () => {
@@ -187,7 +242,7 @@ test('a preview counts every difference and keeps only the first ones', async ()
   expect(samples.map(({ key }) => key)).toEqual(['k100000', 'k100001', 'new'])
 })
 
-test('a revert reads little ahead of its writes, and stops after a failed one', async () => {
+test('a revert in parts reads one part ahead at most, and stops after a failed one', async () => {
   const { port, past } = afterDeletion(3000)
   let [read, sent] = [0, 0]
   async function* counted(): KeyPages {
@@ -197,17 +252,14 @@ test('a revert reads little ahead of its writes, and stops after a failed one', 
     }
   }
   const txn = port.txn.bind(port)
-  port.txn = async (request) => {
-    const number = ++sent
-    await new Promise(setImmediate)
-    if (number === 3) throw etcdError('no-space')
-    return txn(request)
-  }
+  port.txn = (request) => (++sent === 3 ? Promise.reject(etcdError('no-space')) : txn(request))
   const reverted: Key[] = []
   const pages = differencesOf({ past: counted(), base: port.pages(past + 1) })
   const onOutcome = (key: Key): number => reverted.push(key)
-  await expect(revert(pages, port, { onOutcome })).rejects.toThrow('space exceeded')
-  expect(read).toBeLessThan(1600)
-  expect(reverted).toHaveLength((sent - 1) * 127)
+  const options = { limits: new TxnLimits({ maxTxnOps: 16 }), inParts: true }
+  const { keys } = options.limits.max
+  await expect(revert(pages, port, { onOutcome }, options)).rejects.toThrow('space exceeded')
+  expect(read).toBeLessThanOrEqual(3 * keys + 100)
+  expect([sent, reverted.length]).toEqual([3, 2 * keys])
   expect(reverted).toEqual([...port.state().keys()])
 })

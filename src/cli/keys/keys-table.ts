@@ -15,6 +15,7 @@ import { fromFlags } from '../restore/restore-table.ts'
 import {
   CONSISTENCY,
   DIFF_FLAGS,
+  IN_PARTS,
   KEY,
   MESSAGE,
   RANGE_END,
@@ -203,7 +204,7 @@ A request is a put, get or del, with the flags of that command.`,
   revert: {
     summary: 'Make keys what they were at an earlier revision or time',
     details:
-      'Shows the difference, asks, and writes it as new revisions. It leaves keys with a lease alone. ' +
+      'Shows the difference, asks, and writes it as one transaction. It leaves keys with a lease alone. ' +
       'It also leaves keys that the server refuses or that somebody changes in the meantime, and then exits with 3.',
     args: [{ ...KEY, help: 'the key, or the prefix' }],
     flags: [
@@ -212,10 +213,10 @@ A request is a put, get or del, with the flags of that command.`,
       { syntax: '--at <time>', help: `go back to this time: ${TIME_FORMS}`, parse: parseTimeOrNow },
       ...fromFlags('the past'),
       ...DIFF_FLAGS,
+      IN_PARTS,
       MESSAGE,
       { syntax: '--dry-run', help: 'only show the difference' },
       { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
-      { syntax: '--force', help: 'accept the state of a write that has stopped halfway' },
     ],
     formats: ['simple'],
     isExtension: true,

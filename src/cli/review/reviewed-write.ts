@@ -1,98 +1,38 @@
-/** The steps that `revert` and `apply` share: compare, ask, write, and print how to undo it. */
+/** The steps of `revert` and `apply` after their plan: show its warnings, ask, and write. */
 
 import type { Key } from '../../base/key.ts'
-import { grouped, keysText } from '../../base/amounts.ts'
-import { halfWrittenText, revisionBefore } from '../../base/marker-keys.ts'
+import { binarySizeText, grouped, keysText } from '../../base/amounts.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { visible } from '../../base/visible-text.ts'
-import type { KeyPages, WireRange } from '../../client/reads/key-pages.ts'
-import { lacksRoom, withRoomAdvice, type BulkWriter } from '../../client/errors/no-room.ts'
+import { lacksRoom, withRoomAdvice } from '../../client/errors/no-room.ts'
 import { isTemporary } from '../../client/retries/retry-policy.ts'
-import {
-  differencesOf,
-  isWritten,
-  type Difference,
-  type DifferencePages,
-  type States,
-} from '../../revert/differences.ts'
-import { FoundMarkers, wasComplete, writerEnd, type Marker } from '../../revert/found-markers.ts'
-import { KeySelection } from '../../revert/key-selection.ts'
+import { differencesOf, type Difference, type DifferencePages } from '../../revert/differences.ts'
+import { PartsNeededError } from '../../revert/guarded-writer.ts'
 import { RemoteKeys } from '../../revert/remote-keys.ts'
-import { previewOf, revert, type RevertOutcome, type Preview } from '../../revert/revert.ts'
-import { RoomForecast, type RoomNeed } from '../../revert/room-forecast.ts'
+import { revert, type RevertOutcome } from '../../revert/revert.ts'
 import { ValueScreen } from '../../revert/value-screen.ts'
-import { WriteMarkers } from '../../revert/write-markers.ts'
 import { remoteCheck } from '../../revert/schema-check.ts'
 import { withInterruption } from '../process/interruption.ts'
 import type { Invocation } from '../syntax/command-spec.ts'
 import { print, warn } from '../process/output.ts'
 import { Progress } from '../process/progress.ts'
-import { withWarnings } from './check-warnings.ts'
-import { shellBytes } from '../formats/revert-text.ts'
+import { confirm } from './question.ts'
 import { roomWarnings } from './room-warnings.ts'
-import { SHOWN, Tally } from './tally.ts'
+import { Tally } from './tally.ts'
+import { stateReader, type Goal, type WritePlan } from './write-plan.ts'
 
-/** The most errors of schemas that a review keeps. */
-const PROBLEMS_MAX = 1000
 export const EXIT_KEYS_LEFT = 3
 const MEMORY_STOP_NOTE = 'a member has run out of memory; waiting until writes resume'
-const HALF_WRITTEN_WARNING = 'Warning: followers take no change until you finish or undo this write'
-const UNMARKED_ERROR =
-  'the server refuses the markers that make followers wait (--force skips them)'
-const UNMARKED_WARNING = 'Warning: programs that follow these keys may see a part of this write'
+const PARTS_RISK = 'other clients can then see it half done'
 
-/** The flags that an undo repeats. --token-command is left out, because it may hold a secret. */
-const KEPT_FLAGS = {
-  context: '--context',
-  cacert: '--cacert',
-  cert: '--cert',
-  key: '--key',
-  passwordFile: '--password-file',
-  tokenFile: '--token-file',
-}
-const TLS_SWITCHES = {
-  insecureTransport: '--insecure-transport',
-  insecureSkipTlsVerify: '--insecure-skip-tls-verify',
+export interface ConsentFlags {
+  readonly yes?: boolean
+  readonly inParts?: boolean
 }
 
-/** The state that a range of keys should get. */
-export interface Goal extends BulkWriter {
-  readonly range: WireRange
-  /** The number of keys in that state. */
-  readonly count: number
-  /** A revision of the cluster, or a function that reads the state from its start. */
-  readonly state: number | (() => KeyPages)
-  /** Defaults to `differencesOf`. */
-  readonly compare?: (states: States) => DifferencePages
-  readonly onWritten?: (key: Key) => void
-  /** Stops if the server refuses a marker. A revert never does: it must work in an emergency. */
-  readonly needsMarkers?: boolean
-  /** Set it to find all markers, also where few keys have changed. */
-  readonly readsAll?: boolean | undefined
-  /** Whether this write repeats or undoes the one that has left a marker. */
-  readonly completes: (marker: Marker) => boolean
-}
-
-export interface Review extends Preview {
-  /** The revision that the preview compared with. Keys that change after it are skipped. */
-  readonly base: number
-  /** The number of keys in the range at that revision. */
-  readonly keyCount: number
-  /** The number of keys to write, including the refused ones. */
-  readonly total: number
-  /** The keys that the server would refuse. */
-  readonly refused: Tally
-  /** The reasons of their schemas. */
-  readonly problems: readonly string[]
-  readonly needs: readonly RoomNeed[]
-  /** The keys that differ, if they are few. */
-  readonly differing: KeySelection
-  readonly lastKey: Key | undefined
-  /** The markers of dead writes: those that this one removes, and those that stay. */
-  readonly completed: readonly Marker[]
-  readonly unfinished: readonly Marker[]
-  /** Set if the goal itself is half-written: the revision before that write. */
-  readonly beforeGoal: number | undefined
+/** A plan that the user has agreed to. */
+export interface AgreedPlan extends WritePlan {
+  readonly inParts: boolean
 }
 
 export interface Wording {
@@ -114,140 +54,65 @@ export interface WriteResult {
   readonly undo: readonly string[]
 }
 
-/** Waits for any other write of several transactions in the range. */
-export async function review(
-  invocation: Invocation<unknown>,
-  goal: Goal,
-  shown = SHOWN,
-  onPage?: (page: readonly Difference[]) => void,
-): Promise<Review> {
-  const { client } = invocation
-  const { range, compare = differencesOf } = goal
-  const keys = new RemoteKeys(client)
-  const { header, count: keyCount } = await keys.range({ ...range, countOnly: true })
-  const base = header?.revision ?? 0
-  const screen = new ValueScreen(withWarnings(remoteCheck(client)))
-  const forecast = new RoomForecast(await screen.rooms())
-  const refused = new Tally()
-  const problems: string[] = []
-  const differing = new KeySelection(keyCount)
-  const changed = new KeySelection(keyCount)
-  const [wanted, found] = [new FoundMarkers(), new FoundMarkers()]
-  let lastKey: Key | undefined
-  if (typeof goal.state === 'number' && !goal.readsAll)
-    await keys.selectChanged(changed, range, goal.state)
-  else changed.drop()
-  const read = stateReader(keys, range, changed.keys)
-  async function* screened(pages: DifferencePages): AsyncGenerator<readonly Difference[], void> {
-    for await (const page of pages) {
-      for (const { key } of page) differing.add(key)
-      const refusals = await screen.refusalsOf(page)
-      const accepted = page.filter(({ key }) => !refusals.has(key))
-      forecast.add(accepted)
-      lastKey = accepted.findLast(isWritten)?.key ?? lastKey
-      for (const [key, refusal] of refusals) {
-        refused.add(key, refusal.outcome)
-        if ('problem' in refusal && problems.length < PROBLEMS_MAX) problems.push(refusal.problem)
-      }
-      onPage?.(page)
-      yield page
-    }
+export function warnOfRoom({ needs, size, limits }: WritePlan): void {
+  const warnings = needs.flatMap((need) => roomWarnings(need, !limits.holds(size)))
+  for (const warning of warnings) warn(visible(warning))
+}
+
+/** For a command that only shows the plan. One that writes says this in its question. */
+export function warnOfParts(plan: WritePlan, { inParts }: ConsentFlags): void {
+  const excess = excessOf(plan)
+  if (excess !== undefined && !inParts) warn(`Warning: ${partsAdvice(`this write ${excess}`)}`)
+}
+
+/** Throws unless the user agrees. `verb` starts the question. */
+export async function askToWrite(
+  invocation: Invocation<unknown, ConsentFlags>,
+  plan: WritePlan,
+  verb: string,
+): Promise<AgreedPlan> {
+  const { yes = false, inParts = false } = invocation.flags
+  const excess = excessOf(plan)
+  if (yes && !inParts && excess !== undefined)
+    throw new Error(`nothing was changed: ${partsAdvice(`this write ${excess}`)}`)
+  if (!yes && plan.total > 0) {
+    const action = `${verb} ${keysText(plan.size.keys)}`
+    const inPartsQuestion = `This write ${excess}.\n${action} in parts? Other clients can then see it half done.`
+    await confirm(invocation, excess === undefined ? `${action}?` : inPartsQuestion)
   }
-  const preview = await new Progress().during((progress) => {
-    async function* counted(pages: KeyPages, markers: FoundMarkers): KeyPages {
-      for await (const page of pages) {
-        markers.add(page)
-        progress.add('comparing', page.length, goal.count + keyCount, 'keys')
-        yield page
-      }
-    }
-    const states = { past: counted(read(goal.state), wanted), base: counted(read(base), found) }
-    return previewOf(screened(compare(states)), shown)
-  })
-  // The list of changes leaves out markers, so they show only in the counts.
-  if (changed.keys && goal.count - wanted.keyCount !== keyCount - found.keyCount)
-    return review(invocation, { ...goal, readsAll: true }, shown, onPage)
-  if (found.leased !== undefined) {
-    warn('waiting for another write to these keys')
-    await writerEnd(keys, found.leased)
-    return review(invocation, goal, shown, onPage)
-  }
-  const { state } = goal
-  // The markers of a write outlast its last revision, which is the one that `history` shows.
-  const gone = wanted.lasting.find(({ key }) => !found.lasting.some((one) => one.key === key))
-  const isWhole =
-    gone && typeof state === 'number' && (await wasComplete(client, range, state, gone.key))
-  const markers = {
-    lastKey,
-    completed: found.lasting.filter((marker) => goal.completes(marker)),
-    unfinished: found.lasting.filter((marker) => !goal.completes(marker)),
-    beforeGoal: isWhole ? undefined : wanted.before,
-  }
-  const { restore, change, delete: deleted } = preview.counts
-  const total = restore + change + deleted
-  const needs = forecast.finish()
-  return { ...preview, base, keyCount, total, refused, problems, needs, differing, ...markers }
+  return { ...plan, inParts: inParts || excess !== undefined }
 }
 
-/** Returns a function that reads a state of the range, or only of its `selected` keys. */
-export function stateReader(
-  keys: RemoteKeys,
-  range: WireRange,
-  selected?: ReadonlySet<Key>,
-): (state: Goal['state']) => KeyPages {
-  return async function* (state) {
-    if (typeof state === 'number')
-      yield* selected ? keys.selectedPages(selected, state) : keys.pages(range, state)
-    else
-      for await (const page of state()) yield page.filter(({ key }) => selected?.has(key) ?? true)
-  }
+/** Names the size and the limit of a write that does not fit in one transaction. */
+function excessOf({ size, limits }: WritePlan): string | undefined {
+  if (limits.holds(size)) return undefined
+  const [has, most] =
+    size.keys > limits.max.keys
+      ? [keysText(size.keys), grouped(limits.max.keys)]
+      : [binarySizeText(size.bytes), binarySizeText(limits.max.bytes)]
+  return `has ${has}, but one transaction holds at most ${most}`
 }
 
-/** Warns of a lack of room, and of a folder that would stay half-written. */
-export function warnOfReview({ needs, unfinished }: Review): void {
-  const before = revisionBefore(unfinished)
-  if (before !== undefined)
-    warn(`Warning: followers reject this folder: ${halfWrittenText(before)}`)
-  for (const warning of needs.flatMap(roomWarnings)) warn(visible(warning))
+function partsAdvice(problem: string): string {
+  return `${problem}; to write it in parts, add --in-parts (${PARTS_RISK})`
 }
 
-export function completionLines({ completed }: Review): string[] {
-  return completed.length > 0 ? ['Remove the markers of an unfinished write'] : []
-}
-
-/** Whether the review shows that the write cannot reach its goal. */
-export function leavesKeys({ refused, unfinished }: Review): boolean {
-  return refused.skipped > 0 || unfinished.length > 0
-}
-
-export async function writeReviewed(
+export async function writeAgreed(
   { client }: Invocation<unknown>,
   goal: Goal,
-  { base, total, refused, differing, lastKey, completed, unfinished }: Review,
+  plan: AgreedPlan,
   wording: Wording,
 ): Promise<WriteResult> {
-  const { range, compare = differencesOf } = goal
-  const code = unfinished.length > 0 ? EXIT_KEYS_LEFT : 0
-  if (total + completed.length === 0) return { code, revision: base, undo: [] }
+  const { base, total, refused, limits, inParts } = plan
+  if (total === 0) return { code: 0, revision: base, undo: [] }
   const stop = new AbortController()
   const keys = new RemoteKeys(client, stop.signal, () => warn(MEMORY_STOP_NOTE))
-  const start = (await keys.range({ key: range.key, countOnly: true })).header?.revision ?? 0
-  // Any other key was as it should be at the review, and still is.
-  if (start !== base) await keys.selectChanged(differing, range, base)
-  const read = stateReader(keys, range, differing.keys)
-  const now = start === base ? undefined : read(start)
-  const pages = compare({ past: read(goal.state), base: read(base), now })
+  const { start, pages } = await differencesNow(keys, goal, plan)
   const tally = new Tally()
   const screen = new ValueScreen(remoteCheck(client))
   const writable = refused.skipped === 0 ? pages : withoutRefused(pages, screen, tally)
-  const onUnmarked = (error: unknown): void => {
-    if (stop.signal.aborted || isTemporary(error)) throw error
-    if (goal.needsMarkers) throw new Error(`${UNMARKED_ERROR}: ${reasonOf(error)}`)
-    warn(`${UNMARKED_WARNING}: ${visible(reasonOf(error))}`)
-  }
-  const markers = new WriteMarkers(keys, { start, lastKey }, onUnmarked)
-  // The state after a dead write is none to go back to.
-  const undo = `To undo this: ${wording.undo(revisionBefore(completed) ?? start)}`
+  const undo = `To undo this: ${wording.undo(start)}`
+  let hasLostResponse = false
   try {
     await withInterruption((interrupted) => {
       void interrupted.then(() => stop.abort(new Error('interrupted')))
@@ -257,31 +122,43 @@ export async function writeReviewed(
           if (outcome === 'reverted') goal.onWritten?.(key)
           if (outcome !== 'leased') progress.add(wording.doing, 1, total, 'keys')
         }
-        return markers.during(() => revert(writable, keys, { onOutcome }, { markers }))
+        const onDoubt = (): void => void (hasLostResponse = true)
+        return revert(writable, keys, { onOutcome, onDoubt }, { limits, inParts, screen })
       })
     })
-    await markers.finish(completed.map(({ key }) => key))
   } catch (error) {
-    const isInDoubt = isTemporary(error) || stop.signal.aborted
+    const isInDoubt = hasLostResponse || isTemporary(error)
+    if (error instanceof PartsNeededError && !isInDoubt)
+      throw new Error(`nothing was changed: ${partsAdvice(error.message)}`)
     print(tally.leftLines())
     if (isInDoubt || tally.written > 0) print([undo])
-    else await markers.finish().catch(() => undefined)
-    if (!isTemporary(error)) await markers.release()
-    if (markers.revisions.length > 0 && tally.written > 0) warn(HALF_WRITTEN_WARNING)
-    if (isInDoubt || lacksRoom(error) || tally.written === total)
+    if (isInDoubt || stop.signal.aborted || lacksRoom(error))
       print([`To finish: ${wording.finish}`])
-    const done = `${isInDoubt ? 'at least ' : ''}${grouped(tally.written)} of ${keysText(total)}`
     const reason = reasonOf(withRoomAdvice(wording.explain(error), goal))
-    throw new Error(`stopped after ${wording.doing} ${done}: ${reason}`)
+    throw new Error(`${stopText(plan, wording, tally, isInDoubt)}: ${reason}`)
   }
   const left = tally.leftLines()
   const undoLines = tally.written > 0 ? [undo] : []
   print([`${wording.done} ${keysText(tally.written)}.`, ...left, ...undoLines])
-  const revision = Math.max(start, keys.lastRevision)
-  return { code: left.length > 0 ? EXIT_KEYS_LEFT : code, revision, undo: undoLines }
+  const code = left.length > 0 ? EXIT_KEYS_LEFT : 0
+  return { code, revision: keys.lastRevision, undo: undoLines }
 }
 
-/** Keeps refused values out of the batches, so that a small write stays one transaction. */
+/** Compares again, so that a key that has changed since the plan becomes a conflict. */
+async function differencesNow(
+  keys: RemoteKeys,
+  { range, state, compare = differencesOf }: Goal,
+  { base, differing }: WritePlan,
+): Promise<{ readonly start: number; readonly pages: DifferencePages }> {
+  const start = (await keys.range({ key: range.key, countOnly: true })).header?.revision ?? 0
+  // Any other key was as it should be at the review, and still is.
+  if (start !== base) await keys.selectChanged(differing, range, base)
+  const read = stateReader(keys, range, differing.keys)
+  const now = start === base ? undefined : read(start)
+  return { start, pages: compare({ past: read(state), base: read(base), now }) }
+}
+
+/** Keeps refused values out of the transaction, which they would fail as a whole. */
 async function* withoutRefused(
   pages: DifferencePages,
   screen: ValueScreen,
@@ -294,28 +171,13 @@ async function* withoutRefused(
   }
 }
 
-/** Includes --endpoints, so that the command goes to the same cluster, but never a password. */
-export function revertLine(
-  { command, options }: Invocation<unknown>,
-  key: string,
-  flags: readonly string[],
+function stopText(
+  { total, inParts }: AgreedPlan,
+  { doing }: Wording,
+  { written }: Tally,
+  isInDoubt: boolean,
 ): string {
-  const isGiven = (name: string): boolean => command.getOptionValueSource(name) === 'cli'
-  // --user would hide the password in the variable, so the line would fail in a CI job.
-  const isInVariable = command.getOptionValue('user') === process.env['ETCDCTL_USER']
-  const words = [
-    ...flags,
-    ...(isGiven('endpoints') || isGiven('discoverySrv')
-      ? ['--endpoints', options.endpoints.join()]
-      : []),
-    ...Object.entries(KEPT_FLAGS).flatMap(([name, flag]) => {
-      return isGiven(name) ? [flag, String(command.getOptionValue(name))] : []
-    }),
-    ...Object.entries(TLS_SWITCHES).flatMap(([name, flag]) => {
-      return isGiven(name) ? [`${flag}=${String(command.getOptionValue(name))}`] : []
-    }),
-    ...(isGiven('user') && !isInVariable && options.user ? ['--user', options.user.name] : []),
-  ]
-  const all = key.startsWith('-') ? [...words, '--', key] : [key, ...words]
-  return `quorate revert ${all.map(shellBytes).join(' ')}`
+  if (isInDoubt && !inParts) return 'the write has taken effect either as a whole or not at all'
+  const count = `${isInDoubt ? 'at least ' : ''}${grouped(written)}`
+  return `stopped after ${doing} ${count} of ${keysText(total)}`
 }

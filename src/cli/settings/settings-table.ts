@@ -7,7 +7,7 @@ import type * as Schemas from './schemas.ts'
 import type * as Files from './files/file-commands.ts'
 import { append, parseNonEmpty, parseRevision, parseTimeout } from '../syntax/value-parsers.ts'
 import { RUN } from '../run/run-table.ts'
-import { DIFF_FLAGS, FOLLOWER_FLAGS, MESSAGE } from '../syntax/shared-flags.ts'
+import { DIFF_FLAGS, FOLLOWER_FLAGS, IN_PARTS, MESSAGE } from '../syntax/shared-flags.ts'
 
 const files = (): Promise<typeof Files> => import('./files/file-commands.ts')
 const schemas = (): Promise<typeof Schemas> => import('./schemas.ts')
@@ -148,7 +148,7 @@ export const SETTINGS_COMMANDS = {
   apply: {
     summary: 'Make a folder of keys equal to a file',
     details:
-      'Shows the difference, asks, writes it, and prints the command that undoes it. ' +
+      'Shows the difference, asks, writes it as one transaction, and prints the command that undoes it. ' +
       'It leaves keys that have a lease or that somebody changes in the meantime, and then exits with 3.',
     args: SOURCE.args,
     flags: [
@@ -156,7 +156,7 @@ export const SETTINGS_COMMANDS = {
       { syntax: '--prune', help: 'also delete the keys that the file lacks' },
       {
         syntax: '--force',
-        help: 'accept a source without keys, a --prune of over half the folder, a half-written folder, or a write without markers',
+        help: 'accept a source without keys, or a --prune of over half the folder',
       },
       {
         syntax: '--if-unchanged-since <revision>',
@@ -168,6 +168,7 @@ export const SETTINGS_COMMANDS = {
         help: 'exit with 5 unless all followers of the folder apply it within this time',
         parse: parseTimeout,
       },
+      IN_PARTS,
       MESSAGE,
       { syntax: '--dry-run', help: 'only show the difference' },
       { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },

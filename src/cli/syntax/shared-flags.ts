@@ -81,6 +81,11 @@ export const MESSAGE: FlagSpec = {
   parse: parseMessage,
 }
 
+export const IN_PARTS: FlagSpec = {
+  syntax: '--in-parts',
+  help: 'allow several transactions if one cannot hold the write',
+}
+
 export const OPTIONAL_FOLDER: FlagSpec = {
   syntax: '--optional <folder>',
   help: 'let this one of the folders have no keys; may be repeated',

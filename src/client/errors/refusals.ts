@@ -50,6 +50,8 @@ const REFUSAL_PATTERNS = {
   'not-taken':
     /^the connection was lost(?: before the call was sent|: Stream .* NGHTTP2_REFUSED_STREAM$)/,
   'received-too-large': /received message larger than max/,
+  /** The client has dropped the response, so the call took effect. */
+  'response-too-large': /^the response has \d+ bytes, and the client's limit is /,
   /** The call had no effect. The rest of the sentence differs between Quorate's releases. */
   'short-of-memory': /^the member is short of memory/,
 } as const

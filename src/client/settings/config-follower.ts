@@ -122,17 +122,7 @@ export class ConfigFollower {
     const startRevision = header?.revision ?? 0
     await cache.load(startRevision)
     let state = cache.state(startRevision)
-    let hasWhole = false
-    let earlier: FolderState | undefined
-    const offer = async (): Promise<void> => {
-      if (state === undefined) return
-      const { beforeWrite } = state
-      hasWhole ||= beforeWrite === undefined
-      if (hasWhole || beforeWrite === undefined) earlier = undefined
-      else earlier ??= await new FolderCache(this.#client, folders).wholeState(beforeWrite)
-      await this.#offer({ ...state, earlier })
-    }
-    await offer()
+    await this.#offer(state)
     // Starting at the next revision could miss a deletion: see watch.ts.
     const watches = ranges.map((range) => ({ ...range, startRevision }))
     const updates = cache.follow({
@@ -151,16 +141,16 @@ export class ConfigFollower {
     for await (const update of updates) {
       const { revision, changes } = update
       // A member sends progress to learn whether the follower is current as of that revision.
-      if (update.isProgress && state && revision > state.revision) {
+      if (update.isProgress && revision > state.revision) {
         state = { ...state, revision }
-        await offer()
+        await this.#offer(state)
       }
       if (changes.length === 0) continue
       // The folders' watches are not in step, so all are read again at this revision.
       if (ranges.length > 1) await cache.load(revision)
-      state = cache.state(revision, ranges.length > 1 ? 0 : state?.writtenAt)
+      state = cache.state(revision, ranges.length > 1 ? 0 : state.writtenAt)
       this.#resetBackoff()
-      await offer()
+      await this.#offer(state)
     }
   }
 

@@ -1,6 +1,5 @@
 /** Offers the states of some folders to a consumer, one at a time, and keeps the last good one. */
 
-import { halfWrittenText } from '../../base/marker-keys.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { decodeKey } from '../library/key-text.ts'
 import { readCache, writeCache, type CacheOrigin } from './config-cache.ts'
@@ -139,7 +138,6 @@ export class StateKeeper {
 
   /** Puts `state` into effect, or else the last good one. */
   async #settle(state: FolderState | undefined): Promise<void> {
-    if (state?.earlier) await this.#catchUp(state.earlier)
     const objection = state && (await this.#objectionTo(state))
     const candidate = objection === undefined ? state : undefined
     const reason = candidate ? await this.#adopt(candidate) : objection
@@ -147,11 +145,6 @@ export class StateKeeper {
       if (await this.#discardsCache()) return this.#settle(state)
     } else if (!candidate && this.#lastGood) await this.#try(this.#lastGood)
     this.#announce(state, reason)
-  }
-
-  async #catchUp(state: FolderState): Promise<void> {
-    const isNew = state.revision > (this.#lastGood?.revision ?? 0)
-    if (isNew && (await this.#objectionTo(state)) === undefined) await this.#adopt(state)
   }
 
   #announce(state: FolderState | undefined, reason: string | undefined): void {
@@ -181,7 +174,6 @@ export class StateKeeper {
         'those stay in use until you write the settings again'
       )
     }
-    if (state.beforeWrite !== undefined) return halfWrittenText(state.beforeWrite)
     const retracted = this.#retracted
     if (retracted && hasSameLayers(state, retracted.state)) return retracted.reason
     this.#retracted = undefined

@@ -1,10 +1,9 @@
 /**
  * Follows the changes of a range, oldest first, with their stamps. A watch supplies the changes in
- * slices, and the History service the stamp of each revision. Like that service, it skips markers.
+ * slices, and the History service the stamp of each revision.
  */
 
 import { EMPTY_KEY } from '../../base/key.ts'
-import { isMarkerKey } from '../../base/marker-keys.ts'
 import * as pb from '../../codec/generated/historypb.ts'
 import { decodeKeyValue, type Event, type KeyValue } from '../../codec/generated/mvccpb.ts'
 import type { EtcdClient } from '../etcd-client.ts'
@@ -102,7 +101,7 @@ export async function* followHistory(
     const slices = await Promise.all(revisions.map(([, changes]) => stamped(changes)))
     for (const [at, [revision]] of revisions.entries()) {
       const changes = slices[at] ?? []
-      if (changes.length > 0) mark = markOf(changes[0])
+      mark = markOf(changes[0])
       if (!fragment) position = { ...position, ...mark, revision }
       yield { changes, position: fragment ? undefined : position }
     }
@@ -152,7 +151,6 @@ function checkContinues(position: HistoryPosition, found: pb.ChangesResponse): v
   )
 }
 
-/** A revision that has only markers gets an empty list. */
 function changesByRevision(events: readonly Event[]): Map<number, pb.Change[]> {
   const revisions = new Map<number, pb.Change[]>()
   for (const { kv, prevKv } of events) {
@@ -161,7 +159,6 @@ function changesByRevision(events: readonly Event[]): Map<number, pb.Change[]> {
     const { key, modRevision: revision, version } = record
     const changes = revisions.get(revision) ?? []
     revisions.set(revision, changes)
-    if (isMarkerKey(key)) continue
     const value = version === 0 ? undefined : valueIn(record)
     const previous = prevKv && valueIn(decodeKeyValue(prevKv))
     changes.push({ key, revision, subRevision: 0, version, value, previous, ...NO_STAMP })

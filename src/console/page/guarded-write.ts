@@ -1,5 +1,5 @@
 /**
- * Sends the page's writes of keys and leases, except for the steps of a revert. Each write names
+ * Sends the page's writes of keys and leases, except for a revert or an import. Each write names
  * the state that the user saw, and the server refuses it if that state has changed. If a response
  * is lost, the history shows whether the write took effect, so callers only get true results.
  */

@@ -25,7 +25,7 @@ import { RequestBody, type BodyListener } from '../../gateway/request-body.ts'
 import { failClient } from '../../rpc/client-boundary.ts'
 
 const LIMITS = {
-  /** A step of an import holds about a megabyte, or one value, in base64. */
+  /** Holds one transaction of an import, which has up to `WRITE_BYTES`, in base64. */
   maxBytes: 3 * 1024 * 1024,
   tooLarge: new StatusError(STATUS.INVALID_ARGUMENT, 'the request is too large'),
 }

@@ -35,7 +35,9 @@ import { viewQuotas } from './quota-view.ts'
 import { ReadableKeys } from './readable-keys.ts'
 import { ResponseRoom } from './response-room.ts'
 import { pastFolder } from './revert/past-folder.ts'
-import { previewStep, revertStep, valuesToWrite, type RevertPorts } from './revert/revert-steps.ts'
+import { previewStep, valuesToWrite } from './revert/revert-preview.ts'
+import type { RevertPorts } from './revert/revert-scope.ts'
+import { writeRevert } from './revert/revert-write.ts'
 import { selectServices, viewServices } from './service-view.ts'
 import { viewClients } from './client-view.ts'
 import { viewSizes } from './size-view.ts'
@@ -105,7 +107,7 @@ export class ConsoleService {
       own('/quorate.Keys/quotas', (_request, call) => viewQuotas(this.#ports, call)),
       own('/quorate.Keys/past', (request, call) => pastFolder(this.#ports, request, call)),
       own('/quorate.Keys/preview', (request, call) => previewStep(this.#ports, request, call)),
-      own('/quorate.Keys/revert', (request, call) => revertStep(this.#ports, request, call)),
+      own('/quorate.Keys/revert', (request, call) => writeRevert(this.#ports, request, call)),
       own('/quorate.Keys/locks', (request, call) => viewLocks(this.#ports, request, call)),
       own('/quorate.Keys/lease', (request, call) => viewLease(this.#ports, request, call)),
       own('/quorate.Keys/revoke', (request, call) => revokeIfSame(this.#ports, request, call)),

@@ -8,7 +8,7 @@ import { RevisionMark } from '../../../src/client/watches/revision-mark.ts'
 import { RetryPauses } from '../../../src/client/retries/retry-pauses.ts'
 import { watchAndResume, watchOnce } from '../../../src/client/watches/watch.ts'
 import { decodeKeyValue, encodeKeyValue } from '../../../src/codec/generated/mvccpb.ts'
-import { stepOf } from '../../../src/mirror/source-watch.ts'
+import { stepsOf } from '../../../src/mirror/source-watch.ts'
 import { encodeTombstone } from '../../../src/mvcc/kv.ts'
 import { CutMember, CUTS_MAX, streamPlans, type Change, type StreamPlan } from '../cut-stream.ts'
 
@@ -57,9 +57,10 @@ test('an import that resumes at its recorded position reaches the state of the s
     const session = async (): Promise<void> => {
       const watch = { startRevision: position }
       for await (const { response } of watchOnce(member, [watch], { wholeBytes: 0 })) {
-        const { changes, revision } = stepOf(response, sections)
-        for (const { key, value } of changes) target.set(key, value?.length)
-        if (changes.length > 0) position = Math.max(position, revision)
+        for (const { changes, revision } of stepsOf(response, sections)) {
+          for (const { key, value } of changes) target.set(key, value?.length)
+          if (changes.length > 0) position = Math.max(position, revision)
+        }
         if (position === last) return
       }
     }

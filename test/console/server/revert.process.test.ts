@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } fro
 import type {
   PastFolder,
   PreviewResponse,
-  RevertResponse,
+  RevertResult,
 } from '../../../src/console/revert-types.ts'
 import { LocalWrites } from '../../../src/console/server/revert/local-writes.ts'
 import { startServer, type Server } from '../../../src/embed.ts'
@@ -58,19 +58,18 @@ async function contents(revision = 0): Promise<Record<string, string>> {
   )
 }
 
-async function steps<Step extends { next: string | null; lease?: string | undefined }>(
+async function steps<Step extends { next: string | null }>(
   name: string,
   request: object,
 ): Promise<Step[]> {
   const all: Step[] = []
   for (let after: string | null = ''; after !== null; after = all.at(-1)?.next ?? null) {
-    const place = { after, lease: all.at(-1)?.lease }
-    all.push((await client.call(`ui/api/${name}`, { ...FOLDER, ...request, ...place })) as Step)
+    all.push((await client.call(`ui/api/${name}`, { ...FOLDER, ...request, after })) as Step)
   }
   return all
 }
 
-async function revert(request: object): Promise<RevertResponse[]> {
+async function revert(request: object): Promise<RevertResult[]> {
   const { header } = await client.call('v3/maintenance/status', {})
   return steps('revert', { since: Number(header.revision), ...request })
 }
@@ -128,16 +127,37 @@ test("undoing any set of revisions takes back each key's latest run of them, and
   await fc.assert(law, { numRuns: 30 * TEST_FACTOR })
 })
 
-test('a large undo takes several steps, and its revisions undo it again', async () => {
+test('a large undo is previewed in steps, and written as one revision', async () => {
   await fill(4500)
-  const revisions = [await deleteFolder()]
-  const previews = await steps<PreviewResponse>('preview', { revisions })
+  const deleted = await deleteFolder()
+  const previews = await steps<PreviewResponse>('preview', { revisions: [deleted] })
   expect(previews.map(({ counts }) => counts.restore)).toEqual([2000, 2000, 500])
-  const done = await revert({ revisions })
-  expect(done.map(({ reverted }) => reverted)).toEqual([2000, 2000, 500])
+  const done = await revert({ revisions: [deleted] })
+  expect(done).toMatchObject([{ reverted: 4500, revisions: [deleted + 1] }])
   expect(Object.keys(await contents())).toHaveLength(4500)
-  await revert({ revisions: done.flatMap((step) => step.revisions) })
+})
+
+test('an undo of 50,000 keys needs consent to parts, whose revisions undo it again', async () => {
+  await fill(50_000)
+  const revisions = [await deleteFolder()]
+  const count = async () =>
+    (await client.call('v3/kv/range', { ...RANGE, count_only: true }))['count']
+  expect(await revert({ revisions })).toEqual([{ type: 'needs-parts' }])
+  expect(await count()).toBeUndefined()
+  const parts = await revert({ revisions, inParts: true })
+  expect(parts.map(({ reverted }) => reverted)).toEqual(Array(5).fill(10_000))
+  expect(await count()).toBe('50000')
+  await revert({ revisions: parts.flatMap((part) => part.revisions), inParts: true })
+  expect(await count()).toBeUndefined()
+})
+
+test('an import that a low --max-txn-ops refuses needs consent to parts', async () => {
+  await using strict = await startServer({ maxTxnOps: 3 })
+  client = new JsonClient(strict.endpoints[0] ?? '')
+  const entries = ['a', 'b', 'c'].map((name) => [base64(`/f/${name}`), base64('1')])
+  expect(await revert({ entries })).toEqual([{ type: 'needs-parts' }])
   expect(await contents()).toEqual({})
+  expect(await revert({ entries, inParts: true })).toMatchObject([{ reverted: 3 }])
 })
 
 test('going back leaves the keys that changed after the preview', async () => {
@@ -162,65 +182,40 @@ test('going back and an import both report a key that got a lease after the prev
   expect(await client.call('ui/api/revert', { ...FOLDER, base, entries })).toMatchObject(left)
 })
 
-test('a step that fails reports its writes, and can be repeated', async () => {
-  await fill(200)
-  const since = await deleteFolder()
-  const request = { ...FOLDER, revisions: [since], since }
-  const { txn } = LocalWrites.prototype
-  // The first transaction writes the marker.
-  const spy = vi
-    .spyOn(LocalWrites.prototype, 'txn')
-    .mockImplementationOnce(txn)
-    .mockImplementationOnce(txn)
-  spy.mockRejectedValueOnce(etcdError('no-space'))
-  onTestFinished(() => spy.mockRestore())
-  const failed = await client.call('ui/api/revert', request)
-  expect(failed).toMatchObject({
-    reverted: 127,
-    error: expect.stringContaining('space exceeded'),
-    next: '',
-  })
-  spy.mockRejectedValueOnce(etcdError('leader-changed'))
-  const repeated = await client.call('ui/api/revert', { ...request, lease: failed['lease'] })
-  expect(repeated).toMatchObject({ reverted: 200, error: null, isInDoubt: false })
-  await revert({ revisions: repeated['revisions'] })
-  expect(await contents()).toEqual({})
-})
+test.each(['before', 'during'])(
+  'a request whose lost attempt took effect %s it reports that write',
+  async (moment) => {
+    await fill(200)
+    const since = await deleteFolder()
+    const request = { ...FOLDER, revisions: [since], since }
+    const { txn } = LocalWrites.prototype
+    const spy = vi.spyOn(LocalWrites.prototype, 'txn')
+    onTestFinished(() => spy.mockRestore())
+    spy.mockImplementationOnce(async function (this: LocalWrites, sent) {
+      await txn.call(this, sent)
+      if (moment === 'before') throw etcdError('leader-changed')
+      return txn.call(this, sent)
+    })
+    if (moment === 'before') await expect(revert(request)).rejects.toThrow('leader changed')
+    const result = { reverted: 200, conflict: { count: 0 }, revisions: [since + 1] }
+    expect(await revert(request)).toMatchObject([result])
+  },
+)
 
-test('an undo that was refused leaves no marker once it is repeated', async () => {
-  await fill(200)
-  const revisions = [await deleteFolder()]
-  await client.put('quorate/quotas//f/', '{"keys":2}')
-  const since = revisions[0]! + 1
-  const refused = await client.call('ui/api/revert', { ...FOLDER, revisions, since })
-  expect(refused['error']).toContain('quota')
-  await client.call('v3/lease/revoke', { ID: refused['lease'] })
-  await client.put('quorate/quotas//f/', '{"keys":1000}')
-  await revert({ revisions })
-  expect(Object.keys(await contents())).toHaveLength(200)
-})
-
-test('an import removes the markers of the write that it repeats, and no later ones', async () => {
-  const since = await write({ 'a.quorate-writing-01': '', 'other.quorate-writing-01': '' })
-  await write({ 'a.quorate-writing-0fffff': '' })
-  await revert({ since, entries: [[base64('/f/a'), base64('1')]] })
-  const keys = ['a', 'a.quorate-writing-0fffff', 'other.quorate-writing-01']
-  expect(Object.keys(await contents())).toEqual(keys)
-})
-
-test('a step without room names the revision to keep', async () => {
-  await fill(3)
+test('a write without room changes nothing, and names the revision to keep', async () => {
+  await fill(300)
   const deleted = await deleteFolder()
-  await client.put('quorate/quotas//f/', '{"keys":2}')
-  const request = { ...FOLDER, revisions: [deleted] }
+  await client.put('quorate/quotas//f/', '{"keys":200}')
+  const request = { revisions: [deleted] }
   const keep = `this revert needs revision ${deleted - 1}, so compact no further than that`
-  expect((await client.call('ui/api/revert', request))['error']).toContain(keep)
+  await expect(revert(request)).rejects.toThrow(keep)
+  expect(await contents()).toEqual({})
   const spy = vi.spyOn(LocalWrites.prototype, 'txn').mockRejectedValueOnce(etcdError('no-space'))
   onTestFinished(() => spy.mockRestore())
-  expect((await client.call('ui/api/revert', request))['error']).toContain(keep)
+  await expect(revert(request)).rejects.toThrow(keep)
+  await client.put('quorate/quotas//f/', '{"keys":2}')
   const entries = ['a', 'b', 'c'].map((name) => [base64(`/f/${name}`), base64('1')])
-  const { error } = await client.call('ui/api/revert', { ...FOLDER, entries })
-  expect(error).toMatch(/of 2 keys: raise the limit with "quorate quota set"$/)
+  await expect(revert({ entries })).rejects.toThrow(/of 2 keys: raise the limit with .{1,2}quorate/)
 })
 
 test('a user sees only readable keys, and reverts only writable ones', async () => {

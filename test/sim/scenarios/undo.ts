@@ -9,7 +9,8 @@ import { isRefusal } from '../../../src/client/errors/refusals.ts'
 import { isTemporary } from '../../../src/client/retries/retry-policy.ts'
 import { differencesOf } from '../../../src/revert/differences.ts'
 import { RemoteKeys } from '../../../src/revert/remote-keys.ts'
-import { revert, type RevertOutcome } from '../../../src/revert/revert.ts'
+import { revert, type RevertListener, type RevertOutcome } from '../../../src/revert/revert.ts'
+import { TxnLimits } from '../../../src/revert/txn-limits.ts'
 import { currentRevision, followRevisions } from '../../../src/client/watches/revision-feed.ts'
 import type { RevisionMark } from '../../../src/client/watches/revision-mark.ts'
 import { emptyHash } from '../../../src/mvcc/hash.ts'
@@ -111,14 +112,16 @@ export class UndoScenario implements Scenario {
     })
     const outcomes = new Map<string, RevertOutcome>()
     const revisions: number[] = []
-    await revert(pages, keys, {
+    const listener: RevertListener = {
       onOutcome: (key, outcome) => {
         if (outcomes.has(key)) env.report('revert-differs', `${key} is reported twice`)
         env.census.count(outcome === 'reverted' ? 'key reverted' : 'key left by a revert')
         outcomes.set(key, outcome)
       },
       onRevision: (revision) => revisions.push(revision),
-    })
+    }
+    await revert(pages, keys, listener, { limits: new TxnLimits(), inParts: false })
+    if (revisions.length > 1) env.report('revert-differs', `it took ${revisions.length} revisions`)
     const end = await currentRevision(client).catch(() => Infinity)
     this.#reverts.push({ range, past, base, now, end, outcomes, revisions })
   }

@@ -8,7 +8,7 @@ import { RemoteKeys } from '../../../revert/remote-keys.ts'
 import { decodeKeyValue } from '../../../codec/generated/mvccpb.ts'
 import { backupOf, type FromFlags } from '../../requests/request.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../../syntax/time-argument.ts'
-import type { Goal } from '../../review/reviewed-write.ts'
+import type { Goal } from '../../review/write-plan.ts'
 
 export interface PastFlags extends FromFlags {
   readonly rev?: number

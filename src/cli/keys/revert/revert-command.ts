@@ -12,31 +12,27 @@ import { rangeOf } from '../../requests/request.ts'
 import type { Invocation } from '../../syntax/command-spec.ts'
 import { attachMessage, type MessageFlags } from '../../requests/message-flag.ts'
 import { print, warn } from '../../process/output.ts'
-import { confirm } from '../../review/question.ts'
 import { keyOfText } from '../../process/raw-text.ts'
 import { shownMessage } from '../history/change-text.ts'
 import { pastOf, type Past, type PastFlags } from './past.ts'
 import { keyText, listLines, previewLines } from '../../formats/revert-text.ts'
+import { revertLine } from '../../review/revert-line.ts'
 import {
-  completionLines,
+  askToWrite,
   EXIT_KEYS_LEFT,
-  leavesKeys,
-  revertLine,
-  review,
-  warnOfReview,
-  writeReviewed,
-  type Goal,
-  type Review,
+  warnOfParts,
+  warnOfRoom,
+  writeAgreed,
+  type ConsentFlags,
 } from '../../review/reviewed-write.ts'
+import { planWrite, type WritePlan } from '../../review/write-plan.ts'
 import { SHOWN } from '../../review/tally.ts'
 import { undoneMessageLines } from './undone-messages.ts'
 import type { DiffFlags } from '../../formats/value-diff.ts'
 
-interface RevertFlags extends PastFlags, DiffFlags, MessageFlags {
+interface RevertFlags extends PastFlags, DiffFlags, MessageFlags, ConsentFlags {
   readonly prefix?: boolean
   readonly dryRun?: boolean
-  readonly yes?: boolean
-  readonly force?: boolean
 }
 
 type RevertInvocation = Invocation<readonly [key: string], RevertFlags>
@@ -50,28 +46,23 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
     const past = await pastOf(client, range, flags)
     const neededRevision = flags.from === undefined ? past.revision : undefined
     const writesQuotas = flags.prefix === true && QUOTA_PREFIX.startsWith(args[0])
-    const completes: Goal['completes'] = (marker) =>
-      flags.force === true || marker.createRevision > (neededRevision ?? 0)
-    const goal = { ...past, range, neededRevision, writesQuotas, completes, readsAll: flags.force }
-    const reviewed = await review(invocation, goal)
-    if (reviewed.beforeGoal !== undefined && !flags.force) {
-      const advice = `go back to revision ${reviewed.beforeGoal}, or add --force`
-      throw new Error(`these keys are half-written at revision ${past.revision}; ${advice}`)
-    }
-    print(reviewLines(invocation, past, reviewed))
-    const { total, refused, problems } = reviewed
-    if (total > 0 && flags.from === undefined)
+    const goal = { ...past, range, neededRevision, writesQuotas }
+    const plan = await planWrite(client, goal)
+    print(planLines(invocation, past, plan))
+    if (plan.total > 0 && flags.from === undefined)
       print(await undoneMessageLines(client, range, past.revision, flags))
-    warnOfReview(reviewed)
-    for (const problem of problems.slice(0, SHOWN)) warn(visible(problem))
-    if (flags.dryRun) return leavesKeys(reviewed) ? EXIT_KEYS_LEFT : 0
-    if (total > 0 && !flags.yes)
-      await confirm(invocation, `Revert ${keysText(total - refused.skipped)}?`)
-    const { code } = await writeReviewed(invocation, goal, reviewed, {
+    warnOfRoom(plan)
+    for (const problem of plan.problems.slice(0, SHOWN)) warn(visible(problem))
+    if (flags.dryRun) {
+      warnOfParts(plan, flags)
+      return plan.refused.skipped > 0 ? EXIT_KEYS_LEFT : 0
+    }
+    const agreed = await askToWrite(invocation, plan, 'Revert')
+    const { code } = await writeAgreed(invocation, goal, agreed, {
       doing: 'reverting',
       done: 'Reverted',
-      undo: (revision) => commandLine(invocation, revision),
-      finish: commandLine(invocation, past.revision, flags.from, flags.message),
+      undo: (revision) => commandLine(invocation, agreed, revision),
+      finish: commandLine(invocation, agreed, past.revision, flags.from, flags.message),
       explain: (error) => explained(error, flags),
     })
     return code
@@ -80,8 +71,8 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
   }
 }
 
-function reviewLines({ args, flags }: RevertInvocation, past: Past, reviewed: Review): string[] {
-  const { counts, samples, keyCount, total } = reviewed
+function planLines({ args, flags }: RevertInvocation, past: Past, plan: WritePlan): string[] {
+  const { counts, samples, keyCount, total } = plan
   const key = keyText(keyOfText(args[0]))
   const folder = args[0] === '' ? 'all keys' : `the keys below ${key}`
   const subject = flags.prefix ? folder : key
@@ -95,16 +86,16 @@ function reviewLines({ args, flags }: RevertInvocation, past: Past, reviewed: Re
   const leaving = `Leaving ${keysText(counts.leased)} ${liveStateText(args[0])}, then or now`
   return [
     heading,
-    ...previewLines(reviewed, flags),
+    ...previewLines(plan, flags),
     ...listLines(leaving, counts.leased, leased.slice(0, 3)),
-    ...reviewed.refused.linesOf('too-large', 'Cannot write'),
-    ...reviewed.refused.linesOf('bad-value', 'Cannot write'),
-    ...completionLines(reviewed),
+    ...plan.refused.linesOf('too-large', 'Cannot write'),
+    ...plan.refused.linesOf('bad-value', 'Cannot write'),
   ]
 }
 
 function commandLine(
   invocation: RevertInvocation,
+  { inParts }: ConsentFlags,
   revision: number,
   from?: string,
   message?: string,
@@ -113,7 +104,7 @@ function commandLine(
   return revertLine(invocation, args[0], [
     ...(flags.prefix ? ['--prefix'] : []),
     ...['--rev', String(revision)],
-    ...(flags.force ? ['--force'] : []),
+    ...(inParts ? ['--in-parts'] : []),
     ...(from === undefined ? [] : ['--from', from]),
     ...(from && flags.history !== undefined ? ['--history', String(flags.history)] : []),
     ...(from && flags.clusterId ? ['--cluster-id', flags.clusterId] : []),

@@ -3,12 +3,11 @@
 import { counted, keysText } from '../../../base/amounts.ts'
 import type { Key } from '../../../base/key.ts'
 import { liveStateText } from '../../../base/mark-keys.ts'
-import { markedKeyOf } from '../../../base/marker-keys.ts'
 import { reasonOf } from '../../../base/reason.ts'
 import { UsageError } from '../../../base/usage-error.ts'
 import { visible } from '../../../base/visible-text.ts'
 import type { KeyPages } from '../../../client/reads/key-pages.ts'
-import { differencesOf, isWritten, type States } from '../../../revert/differences.ts'
+import { differencesOf, isLeftover, isWritten, type States } from '../../../revert/differences.ts'
 import { RemoteKeys } from '../../../revert/remote-keys.ts'
 import type { KeyValue } from '../../../codec/generated/mvccpb.ts'
 import type { FileEntry } from '../../../transfer/file-keys.ts'
@@ -17,22 +16,20 @@ import { rangeOf } from '../../requests/request.ts'
 import type { Invocation } from '../../syntax/command-spec.ts'
 import { attachMessage, type MessageFlags } from '../../requests/message-flag.ts'
 import { print, warn } from '../../process/output.ts'
-import { confirm } from '../../review/question.ts'
 import { keyOfText } from '../../process/raw-text.ts'
 import { keyText, listLines, previewLines } from '../../formats/revert-text.ts'
+import { revertLine } from '../../review/revert-line.ts'
 import {
+  askToWrite,
   EXIT_KEYS_LEFT,
-  completionLines,
-  leavesKeys,
-  revertLine,
-  review,
-  stateReader,
-  warnOfReview,
-  writeReviewed,
-  type Goal,
-  type Review,
+  warnOfParts,
+  warnOfRoom,
+  writeAgreed,
+  type AgreedPlan,
+  type ConsentFlags,
   type WriteResult,
 } from '../../review/reviewed-write.ts'
+import { planWrite, stateReader, type Goal, type WritePlan } from '../../review/write-plan.ts'
 import { SHOWN } from '../../review/tally.ts'
 import type { DiffFlags } from '../../formats/value-diff.ts'
 import { changeSince } from './folder-changes.ts'
@@ -40,12 +37,11 @@ import { checkFolders, rulesOf } from './folder-schemas.ts'
 import { folderOf, sourceOf, type KeySourceFlags } from './key-sources.ts'
 import { warnOfLeftBehind } from './left-behind.ts'
 
-interface FileFlags extends DiffFlags, KeySourceFlags, MessageFlags {
+interface FileFlags extends DiffFlags, KeySourceFlags, MessageFlags, ConsentFlags {
   readonly schema?: string
   readonly prune?: boolean
   readonly force?: boolean
   readonly dryRun?: boolean
-  readonly yes?: boolean
   readonly wait?: number
   readonly ifUnchangedSince?: number
 }
@@ -59,7 +55,7 @@ interface FolderGoal extends Goal {
   readonly isPruned: (key: Key) => boolean
 }
 
-interface FolderReview extends Review {
+interface FolderPlan extends WritePlan {
   /** The keys that the goal names, but that belong to a lease now. */
   readonly blocked: ReadonlySet<Key>
 }
@@ -72,17 +68,17 @@ const UNWRITTEN = { createRevision: 0, modRevision: 0, version: 0, lease: 0n }
 
 export async function diffFolder(invocation: FileInvocation): Promise<number> {
   const goal = await goalOf(invocation, true)
-  const reviewed = await reviewFolder(invocation, goal, Infinity)
-  const markers = reviewed.completed.length + reviewed.unfinished.length
-  const code = reviewed.total + reviewed.blocked.size + goal.source.doubtful + markers > 0 ? 1 : 0
+  const plan = await planFolder(invocation, goal, Infinity)
+  const code = plan.total + plan.blocked.size + goal.source.doubtful > 0 ? 1 : 0
   // A reader that stops early, as `| head` does, must not make the two look equal.
   if (code !== 0) process.stdout.prependOnceListener('error', () => process.exit(code))
-  printReview(invocation, reviewed)
-  print([`Compared with revision ${reviewed.base}`])
-  checkSchemas(reviewed)
-  await checkFolderSchemas(invocation, goal, reviewed)
-  if (reviewed.refused.skipped > 0) {
-    throw new Error(`the server would refuse ${keysText(reviewed.refused.skipped)} as too large`)
+  showPlan(invocation, plan)
+  warnOfParts(plan, {})
+  print([`Compared with revision ${plan.base}`])
+  checkSchemas(plan)
+  await checkFolderSchemas(invocation, goal, plan)
+  if (plan.refused.skipped > 0) {
+    throw new Error(`the server would refuse ${keysText(plan.refused.skipped)} as too large`)
   }
   return code
 }
@@ -97,37 +93,37 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
   if (goal.count + goal.source.skipped.size === 0 && !flags.force) {
     throw new Error('nothing was changed: the source has no keys; if that is right, add --force')
   }
-  const reviewed = await reviewFolder(invocation, goal)
-  const { counts, keyCount, total, refused } = reviewed
-  if (reviewed.beforeGoal !== undefined && !flags.force) {
-    throw new Error('nothing was changed: the source is half-written; to accept it, add --force')
-  }
-  printReview(invocation, reviewed)
-  checkSchemas(reviewed)
-  await checkFolderSchemas(invocation, goal, reviewed)
-  await warnOfCopy(invocation, goal, reviewed)
+  const plan = await planFolder(invocation, goal)
+  const { counts, keyCount, refused } = plan
+  showPlan(invocation, plan)
+  checkSchemas(plan)
+  await checkFolderSchemas(invocation, goal, plan)
+  await warnOfCopy(invocation, goal, plan)
   const before = keyCount - counts.leased
   if (counts.delete - counts.restore > before / 2 && !flags.force) {
     const loss = `this would delete ${counts.delete} of the folder's ${keysText(before)}`
     throw new Error(`nothing was changed: ${loss}; if the source is complete, add --force`)
   }
-  if (await hasChanged(invocation, goal, reviewed)) return EXIT_CHANGED
-  if (flags.dryRun) return leavesKeys(reviewed) || goal.source.doubtful > 0 ? EXIT_KEYS_LEFT : 0
-  if (total > 0 && !flags.yes) {
-    await confirm(invocation, `Write ${keysText(total - refused.skipped)}?`)
-    if (await hasChanged(invocation, goal, reviewed)) return EXIT_CHANGED
+  if (await hasChanged(invocation, goal, plan)) return EXIT_CHANGED
+  if (flags.dryRun) {
+    warnOfParts(plan, flags)
+    return refused.skipped + goal.source.doubtful > 0 ? EXIT_KEYS_LEFT : 0
   }
-  const left = reviewed.blocked.size + goal.source.doubtful > 0 ? EXIT_KEYS_LEFT : 0
-  if (flags.wait === undefined) return (await write(invocation, goal, reviewed)).code || left
-  return (await writeAndWait(invocation, goal, reviewed, flags.wait)) || left
+  const agreed = await askToWrite(invocation, plan, 'Write')
+  if (!flags.yes && (await hasChanged(invocation, goal, plan))) return EXIT_CHANGED
+  const left = plan.blocked.size + goal.source.doubtful > 0 ? EXIT_KEYS_LEFT : 0
+  if (flags.wait === undefined) return (await write(invocation, goal, agreed)).code || left
+  return (await writeAndWait(invocation, goal, agreed, flags.wait)) || left
 }
 
-function write(invocation: FileInvocation, goal: Goal, reviewed: Review): Promise<WriteResult> {
+function write(invocation: FileInvocation, goal: Goal, agreed: AgreedPlan): Promise<WriteResult> {
   const folder = folderOf(invocation.args[0])
-  return writeReviewed(invocation, goal, reviewed, {
+  const parts = agreed.inParts ? ['--in-parts'] : []
+  return writeAgreed(invocation, goal, agreed, {
     doing: 'writing',
     done: 'Wrote',
-    undo: (revision) => revertLine(invocation, folder, ['--prefix', '--rev', String(revision)]),
+    undo: (revision) =>
+      revertLine(invocation, folder, ['--prefix', '--rev', String(revision), ...parts]),
     finish: 'run this command again',
     explain: (error) => error,
   })
@@ -136,14 +132,14 @@ function write(invocation: FileInvocation, goal: Goal, reviewed: Review): Promis
 async function writeAndWait(
   invocation: FileInvocation,
   goal: FolderGoal,
-  reviewed: Review,
+  agreed: AgreedPlan,
   timeoutMs: number,
 ): Promise<number> {
   const { RolloutWait } = await import('./rollout-wait.ts')
   const wait = await RolloutWait.begin(invocation.client, goal.range)
   const written = new Set<Key>()
   const onWritten = (key: Key): void => void written.add(key)
-  const { code, revision, undo } = await write(invocation, { ...goal, onWritten }, reviewed)
+  const { code, revision, undo } = await write(invocation, { ...goal, onWritten }, agreed)
   try {
     const applied = await wait.finish(revision, timeoutMs)
     if (applied > revision) await checkStillInEffect(invocation, goal, written, applied)
@@ -177,7 +173,7 @@ async function checkStillInEffect(
 async function hasChanged(
   { flags, client }: FileInvocation,
   { range }: Goal,
-  { counts, total }: Review,
+  { counts, total }: WritePlan,
 ): Promise<boolean> {
   // A job that is repeated after its own write has nothing to overwrite.
   if (flags.ifUnchangedSince === undefined || total === 0) return false
@@ -190,7 +186,7 @@ async function hasChanged(
 async function warnOfCopy(
   { args, flags, client }: FileInvocation,
   { source }: FolderGoal,
-  { keyCount }: Review,
+  { keyCount }: WritePlan,
 ): Promise<void> {
   if (flags.fromPrefix === undefined || args[1] !== undefined) return
   await warnOfLeftBehind(client, {
@@ -208,8 +204,7 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
   })
   const { entries, skipped } = source
   const isPruned = (key: Key): boolean =>
-    (prunes || source.isInList?.(key) === true) && !skipped.has(key)
-  let names: ReadonlySet<Key> | undefined
+    (prunes || isLeftover(key) || source.isInList?.(key) === true) && !skipped.has(key)
   const recordOf = ({ key, value }: FileEntry): KeyValue => ({
     ...UNWRITTEN,
     key,
@@ -220,12 +215,6 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
     count: entries.length,
     source,
     isPruned,
-    needsMarkers: !invocation.flags.force,
-    completes({ key: marker }) {
-      const key = markedKeyOf(marker)
-      if (invocation.flags.force || isPruned(key)) return true
-      return (names ??= new Set(entries.map((entry) => entry.key))).has(key)
-    },
     async *state(): KeyPages {
       for (let at = 0; at < entries.length; at += PAGE_KEYS) {
         yield entries.slice(at, at + PAGE_KEYS).map(recordOf)
@@ -239,22 +228,22 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
   }
 }
 
-async function reviewFolder(
+async function planFolder(
   invocation: FileInvocation,
   goal: Goal,
   shown = SHOWN,
-): Promise<FolderReview> {
+): Promise<FolderPlan> {
   const blocked = new Set<Key>()
-  const reviewed = await review(invocation, goal, shown, (page) => {
+  const plan = await planWrite(invocation.client, goal, shown, (page) => {
     for (const { kind, key, past } of page) {
       if (past && kind === 'leased') blocked.add(key)
     }
   })
-  return { ...reviewed, blocked }
+  return { ...plan, blocked }
 }
 
-/** The server would refuse a bad value anyway, but only after the earlier transactions. */
-function checkSchemas({ problems, refused }: Review): void {
+/** A file is written whole, so one bad value stops all of it. */
+function checkSchemas({ problems, refused }: WritePlan): void {
   for (const problem of problems) warn(visible(problem))
   const count = refused.counts['bad-value']
   if (count > 0) throw new Error(`nothing was changed: ${keysText(count)} would break a schema`)
@@ -264,7 +253,7 @@ function checkSchemas({ problems, refused }: Review): void {
 async function checkFolderSchemas(
   { args, flags, client }: FileInvocation,
   { source, isPruned }: FolderGoal,
-  { base, refused, blocked }: FolderReview,
+  { base, refused, blocked }: FolderPlan,
 ): Promise<void> {
   const folder = keyOfText(folderOf(args[0]))
   const entries = source.entries.filter(({ key }) => !blocked.has(key))
@@ -282,21 +271,20 @@ async function checkFolderSchemas(
     throw new Error(`nothing was changed: the result would break ${counted(broken, 'schema')}`)
 }
 
-function printReview({ args, flags }: FileInvocation, reviewed: FolderReview): void {
-  const { blocked } = reviewed
+function showPlan({ args, flags }: FileInvocation, plan: FolderPlan): void {
+  const { blocked } = plan
   const live = liveStateText(folderOf(args[0]))
-  const others = reviewed.counts.leased - blocked.size
+  const others = plan.counts.leased - blocked.size
   if (others > 0) warn(`leaving ${keysText(others)} ${live}`)
   const lines = [
-    ...previewLines(reviewed, { ...flags, create: 'add' }),
+    ...previewLines(plan, { ...flags, create: 'add' }),
     ...listLines(
       `Cannot write ${keysText(blocked.size)} ${live}`,
       blocked.size,
       [...blocked].slice(0, SHOWN),
     ),
-    ...reviewed.refused.linesOf('too-large', 'Cannot write'),
-    ...completionLines(reviewed),
+    ...plan.refused.linesOf('too-large', 'Cannot write'),
   ]
   print(lines.length > 0 ? lines : ['Nothing to change.'])
-  warnOfReview(reviewed)
+  warnOfRoom(plan)
 }

@@ -3,7 +3,6 @@
 import { keysText } from '../../../base/amounts.ts'
 import type { Key } from '../../../base/key.ts'
 import { isMarkKey } from '../../../base/mark-keys.ts'
-import { isMarkerKey } from '../../../base/marker-keys.ts'
 import type { EtcdClient } from '../../../client/etcd-client.ts'
 import type { WireRange } from '../../../client/reads/key-pages.ts'
 import { isRefusal } from '../../../client/errors/refusals.ts'
@@ -44,8 +43,7 @@ async function writtenKeys(
   const keys: Key[] = []
   for await (const page of remote.pages(range, now)) {
     for (const { key, lease, modRevision } of page) {
-      if (modRevision > since && lease === 0n && !isMarkKey(key) && !isMarkerKey(key))
-        keys.push(key)
+      if (modRevision > since && lease === 0n && !isMarkKey(key)) keys.push(key)
     }
   }
   return keys

@@ -3,7 +3,6 @@
 import { readFile } from 'node:fs/promises'
 import { grouped } from '../../../base/amounts.ts'
 import { keyFromBytes, type Key } from '../../../base/key.ts'
-import { isMarkerKey } from '../../../base/marker-keys.ts'
 import { reasonOf } from '../../../base/reason.ts'
 import { keyPattern, matchingFolder } from '../../../base/schema-keys.ts'
 import { UsageError } from '../../../base/usage-error.ts'
@@ -125,7 +124,7 @@ async function resultOf(
     for await (const page of new RemoteKeys(client).pages(range, revision)) {
       for (const { key, value, lease } of page) {
         const isGone = result.has(key) || (key.startsWith(folder) && isPruned(key))
-        if (lease !== 0n || isGone || isMarkerKey(key) || rule.folderOf(key) === undefined) continue
+        if (lease !== 0n || isGone || rule.folderOf(key) === undefined) continue
         result.add(key, keyFromBytes(value))
       }
     }

@@ -4,11 +4,9 @@
 
 import { existsSync } from 'node:fs'
 import { keysText } from '../../../base/amounts.ts'
-import { halfWrittenText, isMarkerKey } from '../../../base/marker-keys.ts'
 import { isMarkKey, liveStateText } from '../../../base/mark-keys.ts'
 import { UsageError } from '../../../base/usage-error.ts'
 import type { EtcdClient } from '../../../client/etcd-client.ts'
-import { FoundMarkers, writerEnd } from '../../../revert/found-markers.ts'
 import { RemoteKeys } from '../../../revert/remote-keys.ts'
 import type { Bytes } from '../../../transfer/byte-text.ts'
 import { FileError, FileKeys, type FileReadOptions } from '../../../transfer/file-keys.ts'
@@ -37,10 +35,7 @@ export function folderOf(prefix: string): string {
   return prefix === '' || prefix.endsWith('/') ? prefix : `${prefix}/`
 }
 
-/**
- * Reads folders at one revision, by the names below them. `onEmpty` gets each one without keys. It
- * waits for a write of several transactions, and throws if such a write has died.
- */
+/** Reads folders at one revision, by the names below them. `onEmpty` gets each one without keys. */
 export async function readFolders(
   client: EtcdClient,
   folders: readonly string[],
@@ -57,13 +52,10 @@ export async function readFolders(
     limitHeapGrowth({ keys: count })
     const prefix = keyOfText(folder)
     const keys = new FileKeys()
-    const markers = new FoundMarkers()
     await new Progress().during(async (progress) => {
       for await (const page of remote.pages(range, revision)) {
         progress.add('reading', page.length, count, 'keys')
-        markers.add(page)
         for (const { key, value, lease } of page) {
-          if (isMarkerKey(key)) continue
           if (lease !== 0n || isMarkKey(key)) leased++
           else {
             const text = Buffer.from(value).toString('latin1') as Bytes
@@ -72,14 +64,6 @@ export async function readFolders(
         }
       }
     })
-    if (markers.leased !== undefined) {
-      warn(`waiting for a write to ${keyText(prefix)}`)
-      await writerEnd(remote, markers.leased)
-      return readFolders(client, folders, onEmpty)
-    }
-    const { before } = markers
-    if (before !== undefined)
-      throw new Error(`${keyText(prefix)} is half-written: ${halfWrittenText(before)}`)
     if (count === 0) onEmpty(folder)
     layers.push(keys)
   }

@@ -3,7 +3,6 @@
  */
 
 import { isMarkKey } from '../../../base/mark-keys.ts'
-import { isMarkerKey } from '../../../base/marker-keys.ts'
 import { BYTES_MAX, tooLarge, type FileKeys } from '../../../transfer/file-keys.ts'
 import { folderOfFile, formatOfName, placeKeys, readKeys } from '../../../transfer/formats.ts'
 import { inLayout } from '../../../transfer/traefik-layout.ts'
@@ -18,7 +17,6 @@ import { t } from './texts.ts'
 
 export async function exportFolder(folder: Bytes, format: ExportFormat): Promise<void> {
   const all = (await readFolder(folder)).filter(({ key }) => !isMarkKey(key))
-  if (all.some(({ key }) => isMarkerKey(key))) throw new Error(t('halfWritten'))
   const entries = all.filter(({ lease }) => lease === '')
   const file = exportFile(entries, folder, format)
   const link = document.createElement('a')
@@ -52,7 +50,7 @@ async function importOf(
   // Pruning needs the whole folder; an import into a huge one still works without it.
   const present = mayReadPrefix(folder) ? await readFolder(folder, true).catch(() => []) : []
   const surplus = present
-    .filter(({ key, lease }) => lease === '' && !isMarkKey(key) && !isMarkerKey(key))
+    .filter(({ key, lease }) => lease === '' && !isMarkKey(key))
     .filter(({ key }) => !names.has(key) && !skipped.has(key))
     .map(({ key }) => key)
   const count = keys.leased.length

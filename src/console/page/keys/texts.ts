@@ -186,10 +186,6 @@ export const t = translator({
     'The file’s name must end in .yaml, .json, .env or .properties.',
     '文件名必须以 .yaml、.json、.env 或 .properties 结尾。',
   ],
-  halfWritten: [
-    'A large write to this folder has not finished. If it has stopped, repeat or undo it.',
-    '对此文件夹的大批量写入尚未完成。如果写入已中止，请重新执行或撤销。',
-  ],
   importEmpty: ['The file contains no keys.', '文件中没有任何键。'],
   importOutside: [
     '{count} {count|key is|keys are} outside that folder of the file, and left out.',

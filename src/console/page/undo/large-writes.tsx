@@ -1,11 +1,11 @@
 /**
- * The tab's latest reverts and imports that took several transactions. The server does not know
+ * The tab's latest reverts and imports that were written in parts. The server does not know
  * that those belong together, so History offers their Undo from this list.
  */
 
 import { effect } from '@preact/signals'
 import type { JSX } from 'preact'
-import type { RevertResponse } from '../../revert-types.ts'
+import type { RevertResult } from '../../revert-types.ts'
 import { shown, type Bytes } from '../bytes.ts'
 import { serverTime } from '../cluster-state.ts'
 import { user, userSignal } from '../session.ts'
@@ -37,8 +37,8 @@ effect(() => {
   }
 })
 
-/** Call this after each step. A later sum replaces the earlier ones of its run. */
-export function rememberWrite(target: RevertTarget, { revisions, reverted }: RevertResponse): void {
+/** Call this after each part. A later sum replaces the earlier ones of its run. */
+export function rememberWrite(target: RevertTarget, { revisions, reverted }: RevertResult): void {
   if (revisions.length < 2) return
   const write = {
     name: target.name,

@@ -3,9 +3,10 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
-import type { LeftKeys, RevertResponse } from '../../revert-types.ts'
+import type { LeftKeys, PreviewResponse } from '../../revert-types.ts'
 import { fromBase64, shown } from '../bytes.ts'
 import { clusterName, writeBlocker } from '../cluster-state.ts'
+import { binarySizeText } from '../language.ts'
 import { Dialog } from '../ui/dialog.tsx'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
@@ -15,9 +16,9 @@ import { MessageField } from '../ui/write-message.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
 import { ApplyOptions } from './apply-options.tsx'
 import { Preview, usePreview } from './preview.tsx'
-import { useRevertRun } from './revert-run.ts'
+import { useRevertRun, type RevertProgress } from './revert-run.ts'
 import type { Apply, RevertTarget } from './revert-target.ts'
-import { writtenCount } from './steps.ts'
+import { exceededLimit, writtenCount } from './steps.ts'
 import { confirmText, t, textsOf } from './texts.ts'
 import { openTarget, openUndo } from './undo-button.tsx'
 
@@ -36,7 +37,7 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
   const t = textsOf(target)
   const loaded = usePreview(target)
   const problems = useSchemaProblems('entries' in target ? target.entries : NO_ENTRIES)
-  const { state, progress, error, start, stop } = useRevertRun(target)
+  const { state, progress, needsParts, error, start, stop } = useRevertRun(target)
   const message = useSignal(target.again?.message ?? '')
   const typed = useSignal('')
   const isMoved = useSignal(false)
@@ -52,6 +53,8 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
   // An undo never touches a key that changed later, so it has nothing more to offer.
   const hasRest = sum?.next === null && sum.conflict.count > 0 && !('revisions' in target)
   const [title, detail] = headingOf(target)
+  const excess = preview && sum === undefined ? excessText(preview, needsParts.value) : undefined
+  const action = confirmText(target, count, deleted)
   return (
     <Dialog label={title} class="wide" onClose={() => isRunning || close()}>
       <div>
@@ -79,6 +82,11 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
           deletes={deleted > 0}
           isRunning={isRunning}
         />
+      )}
+      {excess !== undefined && (
+        <p class="caution" role="alert">
+          {excess} {t('partsRisk')}
+        </p>
       )}
       <SchemaProblems problems={problems} />
       <Problem error={error.value} />
@@ -117,12 +125,23 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
             // The second half of a double click must not confirm the next preview.
             onClick={(event) => event.detail < 2 && start(preview, message.value)}
           >
-            {sum === undefined ? confirmText(target, count, deleted) : t('resume')}
+            {sum ? t('resume') : excess === undefined ? action : t('inParts', { action })}
           </button>
         )}
       </p>
     </Dialog>
   )
+}
+
+/** Says why the write does not fit in one transaction, unless it does. */
+function excessText(preview: PreviewResponse, isRefused: boolean): string | undefined {
+  const { bytes, limit } = preview
+  const count = writtenCount(preview)
+  const size = binarySizeText(bytes)
+  const exceeded = exceededLimit(preview)
+  if (exceeded === 'keys') return t('overKeys', { count, limit: limit.keys })
+  if (exceeded === 'bytes') return t('overBytes', { size, limit: binarySizeText(limit.bytes) })
+  return isRefused ? t('refusedWhole', { count, size }) : undefined
 }
 
 /** Returns the name to type before keys are deleted at the root, which itself may have none. */
@@ -152,7 +171,7 @@ function headingOf(target: RevertTarget): [title: string, detail: string] {
 
 interface ResultProps {
   readonly target: RevertTarget
-  readonly sum: RevertResponse
+  readonly sum: RevertProgress
   /** The number of keys that the preview promised. */
   readonly count: number
   readonly deletes: boolean

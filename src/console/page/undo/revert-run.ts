@@ -1,21 +1,34 @@
 /**
- * Runs a confirmed revert or import. It first checks that the preview is still true. A step whose
- * response is lost runs again, and then reports the writes of both attempts.
+ * Runs a confirmed revert or import. It first checks that the preview is still true, and then repeats
+ * one request until no part is left. The repeat of a request whose response was lost reports its write.
  */
 
 import { useSignal, type ReadonlySignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
-import { KINDS, type PreviewResponse, type RevertResponse } from '../../revert-types.ts'
+import { KINDS, type PreviewResponse, type RevertResult } from '../../revert-types.ts'
 import { isInDoubt, pause } from '../guarded-write.ts'
 import { rememberWrite } from './large-writes.tsx'
 import type { RevertTarget } from './revert-target.ts'
-import { addStep, NO_PROGRESS, previewSteps, revertStep } from './steps.ts'
+import { addPart, exceededLimit, narrowed, previewSteps, writePart } from './steps.ts'
 import { openUndo, revertCount } from './undo-button.tsx'
+
+export interface RevertProgress extends RevertResult {
+  /** The last request has had no response, and may have taken effect. */
+  readonly isInDoubt?: boolean
+}
+
+/** A write that the user has confirmed. */
+interface Confirmed {
+  readonly target: RevertTarget
+  readonly place: { readonly base: number; readonly since: number; readonly inParts: boolean }
+}
 
 export interface RevertRun {
   readonly state: ReadonlySignal<'idle' | 'running' | 'stopping'>
-  /** Undefined until the first step is sent. */
-  readonly progress: ReadonlySignal<RevertResponse | undefined>
+  /** Undefined until the first request is sent. */
+  readonly progress: ReadonlySignal<RevertProgress | undefined>
+  /** The server has refused the write as one transaction, although the preview expected it to fit. */
+  readonly needsParts: ReadonlySignal<boolean>
   readonly error: ReadonlySignal<unknown>
   /** Starts the run, or continues it. */
   readonly start: (preview: PreviewResponse, message: string) => void
@@ -24,11 +37,10 @@ export interface RevertRun {
 
 export function useRevertRun(target: RevertTarget): RevertRun {
   const state = useSignal<RevertRun['state']['value']>('idle')
-  const progress = useSignal<RevertResponse | undefined>(undefined)
+  const progress = useSignal<RevertProgress | undefined>(undefined)
+  const needsParts = useSignal(false)
   const error = useSignal<unknown>(undefined)
-  /** The sum of the steps that are complete. A failed one is counted again when it is repeated. */
-  const complete = useRef(NO_PROGRESS)
-  const since = useRef<number | undefined>(undefined)
+  const confirmed = useRef<Confirmed | undefined>(undefined)
   const isRunning = (): boolean => state.peek() === 'running'
   const stop = (): void => void (isRunning() && (state.value = 'stopping'))
   // The dialog also goes away when the user logs out.
@@ -40,33 +52,40 @@ export function useRevertRun(target: RevertTarget): RevertRun {
     return () => removeEventListener('beforeunload', warn)
   }, [state.value])
 
-  const runSteps = async (base: number, start: number, message: string): Promise<void> => {
-    progress.value ??= NO_PROGRESS
-    while (complete.current.next !== null && isRunning()) {
-      const { next: after, lease } = complete.current
+  const writeAll = async (write: Confirmed, message: string): Promise<void> => {
+    for (
+      let sum = progress.peek();
+      sum && sum.next !== null && isRunning();
+      sum = progress.peek()
+    ) {
       try {
-        const step = await revertStep(target, { base, since: start, after, lease }, message)
-        const sum = (progress.value = addStep(complete.current, step))
-        complete.current = step.error === null ? sum : { ...complete.current, lease: step.lease }
-        error.value = step.error === null ? undefined : new Error(step.error)
-        rememberWrite(target, sum)
-        if (step.error !== null && !step.isInDoubt) return
+        const part = await writePart(write.target, { ...write.place, after: sum.next }, message)
+        if (part.type === 'needs-parts') {
+          needsParts.value = true
+          progress.value = confirmed.current = undefined
+          return
+        }
+        rememberWrite(target, (progress.value = addPart(sum, part)))
       } catch (thrown) {
         if (!isInDoubt(thrown)) throw thrown
-        progress.value = { ...progress.value, isInDoubt: true }
+        progress.value = { ...sum, isInDoubt: true }
+        await pause()
       }
-      if (progress.value.isInDoubt) await pause()
     }
   }
   const run = async (preview: PreviewResponse, message: string): Promise<void> => {
-    if (since.current === undefined) {
-      const { revision, changed } = await checked(target, preview)
+    if (confirmed.current === undefined) {
+      const { now, changed } = await checked(target, preview)
       if (!isRunning()) return
       // Asking every time would never end in a folder that changes all the time.
       if (changed && target.again === undefined) return openUndo({ ...changed, again: { message } })
-      since.current = revision
+      const { target: written, start } = narrowed(target, now)
+      const inParts = needsParts.peek() || exceededLimit(preview) !== undefined
+      const place = { base: preview.revision, since: now.revision, inParts }
+      confirmed.current = { target: written, place }
+      progress.value = start
     }
-    await runSteps(preview.revision, since.current, message)
+    await writeAll(confirmed.current, message)
   }
   const start = (preview: PreviewResponse, message: string): void => {
     error.value = undefined
@@ -78,14 +97,14 @@ export function useRevertRun(target: RevertTarget): RevertRun {
         revertCount.value++
       })
   }
-  return { state, progress, error, start, stop }
+  return { state, progress, needsParts, error, start, stop }
 }
 
-/** Returns the current revision, and the target to preview again if the preview is out of date. */
+/** Returns the preview as of now, and the target to show again if that differs. */
 async function checked(
   target: RevertTarget,
   preview: PreviewResponse,
-): Promise<{ readonly revision: number; readonly changed: RevertTarget | undefined }> {
+): Promise<{ readonly now: PreviewResponse; readonly changed: RevertTarget | undefined }> {
   let now = preview
   for await (const sum of previewSteps(target, undefined, preview.revision)) now = sum
   // Keys with leases come and go, and are never written.
@@ -93,5 +112,5 @@ async function checked(
     (kind) => kind === 'leased' || now.counts[kind] === preview.counts[kind],
   )
   const newer = 'entries' in target ? await target.reread?.() : undefined
-  return { revision: now.revision, changed: newer ?? (isSame ? undefined : target) }
+  return { now, changed: newer ?? (isSame ? undefined : target) }
 }

@@ -57,13 +57,30 @@ const TEXTS = {
     '这里只包含您的角色允许读取的键。',
   ],
   overQuota: [
-    'This may not fit in the quota of {folder}, and would then stop partway. First raise the limit with “quorate quota set”.',
-    '这可能超出 {folder} 的配额而中途停止。请先用 quorate quota set 提高上限。',
+    'This may not fit in the quota of {folder}. First raise the limit with “quorate quota set”.',
+    '这可能超出 {folder} 的配额。请先用 quorate quota set 提高上限。',
   ],
   overSpace: [
     'This may not fit in the cluster’s quota, and would then stop all writes. First raise --quota-backend-bytes.',
     '这可能超出集群的配额，导致所有写入停止。请先提高 --quota-backend-bytes。',
   ],
+  overKeys: [
+    'This write has {count} keys, but one transaction holds at most {limit}.',
+    '此次写入有 {count} 个键，而一个事务最多容纳 {limit} 个。',
+  ],
+  overBytes: [
+    'This write has {size}, but one transaction holds at most {limit}.',
+    '此次写入有 {size}，而一个事务最多容纳 {limit}。',
+  ],
+  refusedWhole: [
+    'Nothing was changed: the server refuses {count} keys and {size} in one transaction.',
+    '未作任何更改：服务器拒绝在一个事务中写入 {count} 个键（{size}）。',
+  ],
+  partsRisk: [
+    'If you write it in parts, other clients can see it half done.',
+    '如果分批写入，其他客户端可能看到只完成一部分的状态。',
+  ],
+  inParts: ['{action} in parts', '{action}（分批）'],
   absentNow: ['deleted', '已删除'],
   confirm: ['Revert {count} {count|key|keys}', '还原 {count} 个键'],
   confirmBoth: [

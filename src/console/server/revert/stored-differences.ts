@@ -115,7 +115,7 @@ export async function readStep(
   return { differences, next: undefined }
 }
 
-/** Compares the keys of an import, as they were at `since`, with their new values. */
+/** Compares the keys of an import, as they were at `since`, with their new values, for one step. */
 export async function readEntries(
   store: Store,
   entries: readonly (readonly [Key, Uint8Array | undefined])[],
@@ -144,7 +144,8 @@ export async function readEntries(
         : undefined
     const difference = differenceOf(key, wanted, now, change)
     if (difference !== undefined) differences.push(difference)
-    if (bytes >= STEP_BYTES) return { differences, next: entries[at + 1]?.[0] }
+    if (bytes >= STEP_BYTES || at + 1 === STEP_KEYS)
+      return { differences, next: entries[at + 1]?.[0] }
     if (at % SLICE_KEYS === SLICE_KEYS - 1) await yieldTurn()
   }
   return { differences, next: undefined }

@@ -11,7 +11,6 @@ import {
 } from '../../../base/key-range.ts'
 import { ZERO_KEY, type Key } from '../../../base/key.ts'
 import { isMarkKey } from '../../../base/mark-keys.ts'
-import { isMarkerKey } from '../../../base/marker-keys.ts'
 import { QUOTA_PREFIX, quotedPrefix, recordBytesOf } from '../../../base/quota-keys.ts'
 import { COMPACTION_CAUTION, RAISE_FOLDER_QUOTA } from '../../../client/errors/no-room.ts'
 import type { PutRequest } from '../../../codec/generated/etcdserverpb.ts'
@@ -22,7 +21,7 @@ import type { FolderQuota } from './quota-table.ts'
 
 type Resource = 'keys' | 'bytes'
 
-/** Marks and markers may exceed a quota by this much, so that they also work in a full folder. */
+/** Marks may exceed a quota by this much, so that they also work in a full folder. */
 const MARKS_ALLOWANCE = { keys: 10_000, bytes: 10_000_000 }
 
 export class QuotaError extends StatusError {
@@ -50,9 +49,7 @@ export function exceededLimit(
   if (!writes.some((write) => isPutInto(prefix, write))) return undefined
   const puts = writes.filter((write) => isPutInto(prefix, write)).map(({ value }) => value)
   const cost = puts.reduce((sum, { key, value }) => sum + recordBytesOf(key, value), 0)
-  const extra = puts.every(({ key }) => isMarkKey(key) || isMarkerKey(key))
-    ? MARKS_ALLOWANCE
-    : undefined
+  const extra = puts.every(({ key }) => isMarkKey(key)) ? MARKS_ALLOWANCE : undefined
   const bytesMax = (limits.bytes ?? Infinity) + (extra?.bytes ?? 0)
   if (count.bytes !== undefined && count.bytes + cost > bytesMax) return 'bytes'
   if (limits.keys === undefined) return undefined

@@ -16,7 +16,7 @@ import { ByteCount } from '../../../mvcc/byte-count.ts'
 import { valueOf } from '../../../mvcc/kv.ts'
 import type { Change, Commit, Store } from '../../../mvcc/store.ts'
 import type { SlicedReads } from '../../reads/sliced-reads.ts'
-import { countMarks, LiveMarkers } from './mark-count.ts'
+import { countMarks } from './mark-count.ts'
 
 export interface FolderQuota {
   readonly prefix: Key
@@ -45,7 +45,6 @@ export class QuotaTable {
   #ignored: QuotaUse[] = []
   /** By prefix. Counting walks the key index, so a count is kept until any mark changes. */
   readonly #markCounts = new Map<Key, number>()
-  readonly #markers: LiveMarkers
   #isStale = true
   #generation = 0
 
@@ -53,7 +52,6 @@ export class QuotaTable {
     this.#store = store
     this.#reads = reads
     this.#batchSize = batchSize
-    this.#markers = new LiveMarkers(store)
     store.observeSweeps(({ revision }, changes) => this.#onWritten(revision, changes))
   }
 
@@ -82,7 +80,6 @@ export class QuotaTable {
     this.#onWritten(revision, changes)
     for (const { key } of changes) if (key.startsWith(QUOTA_PREFIX)) this.#isStale = true
     if (sweeps?.some(({ keys }) => keys.overlaps(QUOTA_RANGE))) this.#isStale = true
-    if (this.#quotas.length > 0) this.#markers.onChanges(changes)
     if (this.#markCounts.size === 0) return
     if (sweeps?.length || changes.some(({ key }) => isMarkKey(key))) this.#markCounts.clear()
   }
@@ -90,7 +87,7 @@ export class QuotaTable {
   #markCount(prefix: Key): number {
     const count = this.#markCounts.get(prefix) ?? countMarks(this.#store, prefix)
     this.#markCounts.set(prefix, count)
-    return count + this.#markers.countIn(prefix)
+    return count
   }
 
   #onWritten(revision: number, changes: readonly Change[]): void {

@@ -127,14 +127,13 @@ test('a program that fails or hangs stops the command, and the next start repeat
   expect(inputsIn(cwd).map(({ revision }) => revision)).toEqual([2, 3, 4])
 })
 
-test('a large deletion is one run with a bounded input, and markers are left out', async () => {
+test('a large deletion is one run with a bounded input', async () => {
   const [server, cwd] = [await start({}), newFolder()]
   const file = join(cwd, 'keys.json')
   const keys = Array.from({ length: 3000 }, (_, i) => [`key-${i}`, 'v'.repeat(100)])
   writeFileSync(file, JSON.stringify(Object.fromEntries(keys)))
   await run(`apply /c/ ${file} --yes`, server)
   const child = await follow(server, cwd, '-w', 'json', ...APPEND)
-  await run('put /c/a.quorate-writing-1f done', server)
   await run('del /c/ --prefix', server)
   await run('put /c/last 1', server)
   await until('two runs', () => inputsIn(cwd).length === 2)

@@ -16,6 +16,7 @@ import {
   type ServerOptions,
 } from '../../../../src/embed.ts'
 import { STATUS } from '../../../../src/rpc/status.ts'
+import { etcdError } from '../../../../src/server/errors.ts'
 import { sectionOf } from '../../../docs/pages.ts'
 import { GrpcClient, type Message } from '../../../support/clients/grpc-client.ts'
 import { findEtcd, isMissing, programOf, suiteName } from '../../../support/programs/programs.ts'
@@ -104,8 +105,7 @@ function aroundTxn(
   const spy = vi.spyOn(RemoteKeys.prototype, 'txn')
   spy.mockImplementation(function (this: RemoteKeys, request) {
     const send = (): ReturnType<typeof txn> => txn.call(this, request)
-    const isMarker = request.success?.[0]?.request?.case === 'requestPut' && !request.compare
-    return !isMarker && ++count === number ? (around(send) as ReturnType<typeof txn>) : send()
+    return ++count === number ? (around(send) as ReturnType<typeof txn>) : send()
   })
   onTestFinished(() => spy.mockRestore())
 }
@@ -184,6 +184,19 @@ test('changes nothing unless the user answers yes', async () => {
   expect([code, await scene.count()]).toEqual([1, 0])
 })
 
+test('asks before it writes in parts, and names the size and the limit', async () => {
+  const scene = await newScene({ maxRequestBytes: 100 * 1024 })
+  const past = await scene.deletedFolder(30, 'x'.repeat(10_000), 5)
+  const answers = ['\n', 'y\n']
+  onPrompt(async () => answers.shift()!)
+  const line = `revert /f/ --prefix --rev ${past}`
+  expect((await scene.run(line)).output).toContain(
+    'This write has 295 KiB, but one transaction holds at most 100 KiB.\nRevert 30 keys in parts?',
+  )
+  expect(await scene.count()).toBe(0)
+  expect([(await scene.run(line)).code, await scene.count()]).toEqual([0, 30])
+})
+
 test('leaves and reports keys that change during the prompt or the run', async () => {
   const scene = await newScene()
   const past = await scene.deletedFolder(3)
@@ -260,7 +273,7 @@ test('adapts to low limits, and reports a value that leaves no room for its guar
     if ((await scene.client.call('KV.Put', request)).ok) break
   }
   const past = await scene.deletedFolder(40, 'x'.repeat(800), 2)
-  const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past} --yes`)
+  const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past} --yes --in-parts`)
   expect(output).toMatch(/Reverted 41 keys.\nLeft 1 key too large .*:\n {2}\/f\/full\n/)
   expect([code, await scene.count()]).toEqual([3, 41])
 })
@@ -279,6 +292,32 @@ test.each([
   expect([code, output]).toEqual([0, expect.stringContaining('Reverted 200 keys.\nTo undo')])
 })
 
+test('reports a write whose response exceeds --max-recv-bytes', async () => {
+  const scene = await newScene()
+  const past = await scene.put('/g', '')
+  await scene.run(`revert /f/ --prefix --rev ${await scene.deletedFolder(2000)} --yes`)
+  const text = "the response has 30000 bytes, and the client's limit is 20000"
+  aroundTxn(1, (send) =>
+    send().then(() => Promise.reject(new CallError(STATUS.RESOURCE_EXHAUSTED, text))),
+  )
+  const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past} --yes`)
+  expect([code, output]).toEqual([0, expect.stringContaining('Reverted 2,000 keys.')])
+})
+
+test('says that a write is whole or absent if it cannot learn which', async () => {
+  const scene = await newScene()
+  const past = await scene.deletedFolder(200)
+  aroundTxn(1, async (send) => {
+    await send()
+    const range = vi.spyOn(RemoteKeys.prototype, 'range').mockRejectedValue(new Error('no access'))
+    onTestFinished(() => range.mockRestore())
+    throw new CallError(STATUS.UNAVAILABLE, 'the connection was lost')
+  })
+  const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past} --yes`)
+  expect(output).toMatch(/To undo this: .*\nTo finish: .*\n.* as a whole or not at all: no access/)
+  expect(code).toBe(1)
+})
+
 test('finishes when the leader that it talks to dies', async () => {
   const cluster = await startCluster(3)
   onTestFinished(() => cluster.stop())
@@ -286,23 +325,22 @@ test('finishes when the leader that it talks to dies', async () => {
   const others = cluster.members.filter((member) => member !== leader)
   const scene = new Scene([leader, ...others].flatMap(({ endpoints }) => endpoints))
   const past = await scene.deletedFolder(1500)
-  aroundTxn(2, (send) => Promise.all([send(), leader.kill()]).then(([response]) => response))
+  aroundTxn(1, (send) => Promise.all([send(), leader.kill()]).then(([response]) => response))
   const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past} --yes`)
   expect([code, output]).toEqual([0, expect.stringContaining('Reverted 1,500 keys.\nTo undo')])
   expect(await scene.count()).toBe(1500)
 })
 
-test('says how far it got when it is interrupted, and how to finish', async () => {
+test('says how far it got when it is interrupted between parts, and a repeat finishes', async () => {
   const scene = await newScene()
-  const past = await scene.deletedFolder(2000)
+  const past = await scene.deletedFolder(12_000)
   interruptFirstTxn()
-  const line = `revert /f/ --prefix --rev ${past}`
+  const line = `revert /f/ --prefix --rev ${past} --in-parts`
   const { code, output } = await scene.run(`${line} --yes`)
-  // The lasting markers of the first batch and of the last key stay.
-  const count = ((await scene.count()) - 2).toLocaleString('en-US')
   expect(output).toContain(`To finish: quorate ${line} --endpoints ${scene.endpoints}\n`)
-  expect(output).toContain(`stopped after reverting at least ${count} of 2,000 keys: interrupted`)
-  expect(code).toBe(1)
+  expect(output).toContain('stopped after reverting 10,000 of 12,000 keys: interrupted')
+  expect([code, await scene.count()]).toEqual([1, 10_000])
+  expect((await scene.run(`${line} --yes`)).output).toContain('Reverted 2,000 keys.')
 })
 
 test('repeats the timeline and the TLS flags in the command that finishes it', async () => {
@@ -311,7 +349,7 @@ test('repeats the timeline and the TLS flags in the command that finishes it', a
   const recording = await Recording.start(new Source([scene.endpoints]), backups)
   const past = await scene.deletedFolder(2000)
   await recording.stored(past + 1)
-  interruptFirstTxn()
+  aroundTxn(1, () => Promise.reject(etcdError('no-space')))
   const line = `revert /f/ --prefix --rev ${past} --from ${backups} --history 1`
   const tls = '--insecure-skip-tls-verify=false'
   const { output } = await scene.run(`${line} ${tls} --yes`)
@@ -412,18 +450,32 @@ test("reverts to one snapshot file, of another cluster's revisions", async () =>
 
 const etcd = findEtcd()
 describe.skipIf(isMissing(etcd))(suiteName('against etcd', etcd), () => {
-  test('reverts by revision, in batches that fit its limits', async () => {
+  test('reverts by revision, and learns its lower limits', async () => {
     const bed = new TestBed()
     onTestFinished(() => bed.cleanUp())
     const args = ['--max-txn-ops', '100', '--max-request-bytes', '20000']
     const scene = new Scene([(await bed.startEtcd(programOf(etcd), { args })).clientUrl])
     await showsAndReverts(scene)
     const past = await scene.deletedFolder(400, 'x'.repeat(5000), 3)
-    expect((await scene.run(`revert /f/ --prefix --rev ${past} --yes`)).code).toBe(0)
+    const line = `revert /f/ --prefix --rev ${past} --yes`
+    const refusal = 'refuses 403 keys and 1.93 MiB in one transaction (its limit is 20 KiB)'
+    expect(await scene.run(line)).toEqual({ code: 1, output: expect.stringContaining(refusal) })
+    expect(await scene.count()).toBe(0)
+    expect((await scene.run(`${line} --in-parts`)).code).toBe(0)
     expect(await scene.count()).toBe(403)
     const before = (await scene.put('/f/10000', 'changed')) - 1
     const { output } = await scene.run(`revert /f/ --prefix --rev ${before} --yes`)
     expect(output).toContain('Reverted 1 key.')
+  })
+
+  test('writes one revision under a lower --max-txn-ops and a higher --max-request-bytes', async () => {
+    const bed = new TestBed()
+    onTestFinished(() => bed.cleanUp())
+    const args = ['--max-txn-ops', '40', '--max-request-bytes', '4000000']
+    const scene = new Scene([(await bed.startEtcd(programOf(etcd), { args })).clientUrl])
+    const past = await scene.deletedFolder(3000, 'x'.repeat(1000), 40)
+    await mustSucceed(scene.run(`revert /f/ --prefix --rev ${past} --yes`))
+    expect([await scene.count(), await scene.put('/g', '')]).toEqual([3000, past + 3])
   })
 })
 
