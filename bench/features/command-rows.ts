@@ -58,8 +58,8 @@ export const writingCommands = (n: Sizes): Rows => [
   ],
   [
     prepare.noteRevision,
-    own('apply /copy/ deep.json --yes', 'part', `${n.deep.toLocaleString('en-US')} `),
-    own('revert /copy/ --prefix --rev $REV --yes', 'part', `${n.deep.toLocaleString('en-US')} `),
+    own('apply /copy/ deep.json --yes --in-parts', 'part', `${n.deep.toLocaleString('en-US')} `),
+    own('revert /copy/ --prefix --rev $REV --yes --in-parts', 'part', `${n.deep.toLocaleString('en-US')} `),
   ],
   [
     own('quota set /deep/ --bytes 1GB', 'part', '/deep/'),

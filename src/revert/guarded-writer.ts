@@ -105,7 +105,7 @@ export class GuardedWriter {
         return part.length > 0 ? await this.#send(part, size) : undefined
       } catch (error) {
         await retries.pauseAfter(error)
-        for (const change of sent) this.#inDoubt.add(change)
+        this.#doubt(sent)
       }
     }
   }
@@ -137,9 +137,8 @@ export class GuardedWriter {
       const fits = limits.firstPart(this.#pending, bytesOf).size.keys === this.#pending.length
       if (!fits && !inParts) throw new PartsNeededError(refusalText(error, size))
     } else if (isTooLarge(error)) this.#settle(part, () => 'too-large')
-    else if (isRefusal(error, 'response-too-large')) {
-      for (const change of part) this.#inDoubt.add(change)
-    } else if (isRefusal(error, 'bad-value') && screen) {
+    else if (isRefusal(error, 'response-too-large')) this.#doubt(part)
+    else if (isRefusal(error, 'bad-value') && screen) {
       const puts = part.flatMap(({ key, value }) => (value ? { key, value } : []))
       const refusals = await screen.check(puts)
       if (refusals.size === 0) throw error
@@ -170,6 +169,11 @@ export class GuardedWriter {
     for (let at = 0; at < changes.length; at += READS_IN_FLIGHT)
       await Promise.all(changes.slice(at, at + READS_IN_FLIGHT).map(read))
     return found
+  }
+
+  #doubt(sent: readonly GuardedChange[]): void {
+    const pending = new Set(this.#pending)
+    for (const change of sent) if (pending.has(change)) this.#inDoubt.add(change)
   }
 
   /** Reports outcomes. A change without one stays pending. */

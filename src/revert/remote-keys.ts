@@ -24,6 +24,8 @@ export class RemoteKeys implements WritePort {
   readonly #client: EtcdClient
   readonly #signal: AbortSignal | undefined
   readonly #onMemoryStop: (() => void) | undefined
+  /** A memory stop has outlasted the wait for it, so the retries do not wait again. */
+  #hasGivenUp = false
 
   /**
    * Once `signal` aborts, reads fail at their next page, and no more writes are sent.
@@ -45,9 +47,10 @@ export class RemoteKeys implements WritePort {
       try {
         return this.#noted(await this.#client.kv.txn(request))
       } catch (error) {
-        if (!isRefusal(error, 'memory-stop')) throw error
+        if (!isRefusal(error, 'memory-stop') || this.#hasGivenUp) throw error
         this.#onMemoryStop?.()
-        if (!(await waitForWrites(this.#client.maintenance, this.#signal))) throw error
+        this.#hasGivenUp = !(await waitForWrites(this.#client.maintenance, this.#signal))
+        if (this.#hasGivenUp) throw error
       }
     }
   }

@@ -189,8 +189,8 @@ describe('the preview', () => {
   })
 
   test.each([
-    [20, /^$/],
-    [200, /adds 1\d\d keys/],
+    [200, /^$/],
+    [2000, /adds 2,000 keys, .* may stop partway/],
   ])('counts the deletions of a transaction, but not later ones: %d keys', async (count, text) => {
     const { revert } = await target.deletedFolder(count)
     await target.fill(count, 'later')

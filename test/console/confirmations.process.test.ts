@@ -112,6 +112,20 @@ describe.skipIf(isMissing(chromium))(suiteName('confirmations', chromium), () =>
     await steps.inDialog('Delete 1 key').waitFor()
   })
 
+  test('an import of two changes in a file of 12,000 keys is one revision', async () => {
+    const { client } = steps
+    const names = Array.from({ length: 12_000 }, (_, i) => `K${1e5 + i}`)
+    await client.putAll(names.slice(1, -1).map((name) => [`/wide/${name}`, '1']))
+    const revision = async () => (await client.call('v3/maintenance/status', {})).header.revision
+    const before = Number(await revision())
+    const person = await steps.open('#keys?folder=/wide/')
+    await steps.choose('wide.env', names.map((name) => `${name}=1\n`).join(''))
+    await steps.inDialog('Write 2 keys').click()
+    await person.sees('Wrote 2 keys.')
+    expect(Number(await revision())).toBe(before + 1)
+    await client.call('v3/kv/deleterange', { key: base64('/wide/'), range_end: base64('/wide0') })
+  })
+
   test("pruning at the root needs the cluster's name", async () => {
     await steps.client.put('/root', '1')
     const person = await steps.open('#keys')

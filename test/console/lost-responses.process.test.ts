@@ -72,7 +72,7 @@ describe.skipIf(isMissing(chromium))(suiteName('lost responses', chromium), () =
     expect(await steps.count('/kept/')).toBe(2)
   })
 
-  test('a large import and its revert count every key, and History undoes it later', async () => {
+  test('a large import and its revert count every key, and can be undone', async () => {
     const person = await steps.open('#keys?folder=/large/')
     await steps.choose('a.env', Array.from({ length: 300 }, (_, i) => `K${i}=1\n`).join(''))
     await steps.once('api/revert', loseResponse)
@@ -82,11 +82,7 @@ describe.skipIf(isMissing(chromium))(suiteName('lost responses', chromium), () =
     await steps.once('api/revert', repeatRequest)
     await steps.inDialog('Delete 300 keys').click()
     await person.sees('Reverted 300 keys.')
-    await steps.inDialog('Close').click()
-
-    await person.goTo('#history?folder=/large/')
-    await person.page.reload()
-    await person.page.locator('li', { hasText: 'Your revert of 300' }).getByRole('button').click()
+    await steps.inDialog('Undo this revert').click()
     await steps.inDialog('Revert 300 keys').click()
     await person.sees('Reverted 300 keys.')
     expect(await steps.count('/large/')).toBe(300)

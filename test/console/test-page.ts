@@ -20,7 +20,8 @@ export interface PageOptions {
   readonly isProxied?: boolean
 }
 
-const REFUSED = /^Failed to load resource: (the server responded with a status of 40|net::ERR_)/
+const REFUSED =
+  /^Failed to load resource: (the server responded with a status of (40|429)|net::ERR_)/
 const BAD_GATEWAY = /^Failed to load resource: the server responded with a status of 502/
 
 export class TestBrowser {

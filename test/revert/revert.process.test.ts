@@ -233,6 +233,19 @@ test('a transaction that takes effect just before its repeat counts as written',
   expect(await restore(port, past)).toHaveLength(300)
 })
 
+test('a read that fails after a repeated transaction reports no key twice', async () => {
+  const { port, past } = afterDeletion(3)
+  port.apply([['k100002', 'theirs']])
+  port.faults = ['request lost']
+  const range = port.range.bind(port)
+  let failures = 1
+  port.range = (request) =>
+    request.key === 'k100002' && failures-- > 0
+      ? Promise.reject(etcdError('timeout'))
+      : range(request)
+  expect(await restore(port, past)).toEqual(['k100000', 'k100001'])
+})
+
 test('a preview counts every difference and keeps only the first ones', async () => {
   const { port, past } = afterDeletion(300)
   const base = port.apply([['new', '1']])

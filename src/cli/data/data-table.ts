@@ -71,7 +71,7 @@ export const DATA_COMMANDS: CommandTable = {
       ALLOW_OPEN_TARGET,
       {
         syntax: '--max-txn-ops <count>',
-        help: "the target's --max-txn-ops",
+        help: "the target's --max-txn-ops; a lower one is detected",
         parse: parseWholeNumber,
         default: 128,
       },

@@ -111,7 +111,7 @@ test('every reader sees the old state or the new one, whatever dies', async (con
     const served = await servedState(cluster.other())
     expect(victim === 'command' ? [...written, state] : [state]).toContain(served)
     written.push(state)
-    const hasIt = () => [served, state].includes(summaryOf(Object.values(config.value as object)))
+    const hasIt = () => [served, state].includes(summaryOf(Object.values(config.value)))
     await untilEventually('the follower has the state', hasIt)
   }
   expect(written).toEqual(expect.arrayContaining([...seen]))

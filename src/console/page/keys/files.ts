@@ -13,6 +13,8 @@ import { showToast } from '../ui/toast.tsx'
 import type { Apply } from '../undo/revert-target.ts'
 import { openUndo } from '../undo/undo-button.tsx'
 import { exportFile, type ExportFormat } from './export-file.ts'
+import { ImportFolders } from './import-folders.tsx'
+import { importText } from './import-texts.ts'
 import { t } from './texts.ts'
 
 export async function exportFolder(folder: Bytes, format: ExportFormat): Promise<void> {
@@ -31,7 +33,7 @@ export async function exportFolder(folder: Bytes, format: ExportFormat): Promise
 /** Opens the preview. Nothing is written until the user confirms it. */
 export async function importFile(file: File, folder: Bytes): Promise<void> {
   const format = formatOfName(file.name)
-  if (format === undefined) throw new Error(t('importFormats'))
+  if (format === undefined) throw new Error(importText('importFormats'))
   if (file.size > BYTES_MAX) throw tooLarge()
   const keys = readKeys(new Uint8Array(await file.arrayBuffer()), format)
   openUndo(await importOf(file.name, keys, folder, folderOfFile(keys, folder)))
@@ -45,7 +47,7 @@ async function importOf(
   from: Bytes | undefined,
 ): Promise<Apply> {
   const { entries, skipped, outside } = inLayout(placeKeys(keys, folder, from))
-  if (entries.length === 0) throw new Error(t('importEmpty'))
+  if (entries.length === 0) throw new Error(importText('importEmpty'))
   const names = new Set(entries.map(({ key }) => key))
   // Pruning needs the whole folder; an import into a huge one still works without it.
   const present = mayReadPrefix(folder) ? await readFolder(folder, true).catch(() => []) : []
@@ -55,10 +57,12 @@ async function importOf(
     .map(({ key }) => key)
   const count = keys.leased.length
   const first = keys.leased[0]
-  const leased = first === undefined ? [] : [t('importLeased', { count, key: shown(first) })]
-  const others = outside === 0 ? [] : [t('importOutside', { count: outside })]
+  const leased =
+    first === undefined ? [] : [importText('importLeased', { count, key: shown(first) })]
+  const others = outside === 0 ? [] : [importText('importOutside', { count: outside })]
   const notes = [...others, ...leased]
-  const placement = { from, move: (into: Bytes, own?: Bytes) => importOf(source, keys, into, own) }
+  const move = (into: Bytes, own?: Bytes): Promise<Apply> => importOf(source, keys, into, own)
+  const placement = { from, move, Form: ImportFolders }
   return { name: folder, isFolder: true, source, origin: from, entries, surplus, notes, placement }
 }
 

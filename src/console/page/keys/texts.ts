@@ -182,19 +182,6 @@ export const t = translator({
     '已略过 {count} 个带租约的键。',
   ],
   import: ['Import', '导入'],
-  importFormats: [
-    'The file’s name must end in .yaml, .json, .env or .properties.',
-    '文件名必须以 .yaml、.json、.env 或 .properties 结尾。',
-  ],
-  importEmpty: ['The file contains no keys.', '文件中没有任何键。'],
-  importOutside: [
-    '{count} {count|key is|keys are} outside that folder of the file, and left out.',
-    '有 {count} 个键不在文件的该文件夹中，已略过。',
-  ],
-  importLeased: [
-    'The file has {count} {count|key|keys} of leases or locks, such as {key}. {count|It is|They are} left out.',
-    '文件中有 {count} 个属于租约或锁的键（如 {key}），已略过。',
-  ],
   compareWith: ['Compare {folder} with another folder', '将 {folder} 与另一个文件夹比较'],
   otherFolder: ['Other folder', '另一个文件夹'],
   differing: ['{count} {count|key differs|keys differ}.', '有 {count} 个键不同。'],

@@ -7,6 +7,7 @@ import type { LeftKeys, PreviewResponse } from '../../revert-types.ts'
 import { fromBase64, shown } from '../bytes.ts'
 import { clusterName, writeBlocker } from '../cluster-state.ts'
 import { binarySizeText } from '../language.ts'
+import { keyCount } from '../texts.ts'
 import { Dialog } from '../ui/dialog.tsx'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
@@ -71,6 +72,11 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
       {sum === undefined && 'entries' in target && (
         <ApplyOptions target={target} onEdited={(isEdited) => (isMoved.value = isEdited)} />
       )}
+      {excess !== undefined && (
+        <p class="caution" role="alert">
+          {excess} {t('partsRisk')}
+        </p>
+      )}
       {canRun && typedName !== undefined && <TypedName name={typedName} typed={typed} />}
       {sum === undefined ? (
         <Preview {...loaded} />
@@ -82,11 +88,6 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
           deletes={deleted > 0}
           isRunning={isRunning}
         />
-      )}
-      {excess !== undefined && (
-        <p class="caution" role="alert">
-          {excess} {t('partsRisk')}
-        </p>
       )}
       <SchemaProblems problems={problems} />
       <Problem error={error.value} />
@@ -135,13 +136,11 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
 
 /** Says why the write does not fit in one transaction, unless it does. */
 function excessText(preview: PreviewResponse, isRefused: boolean): string | undefined {
-  const { bytes, limit } = preview
-  const count = writtenCount(preview)
-  const size = binarySizeText(bytes)
   const exceeded = exceededLimit(preview)
-  if (exceeded === 'keys') return t('overKeys', { count, limit: limit.keys })
-  if (exceeded === 'bytes') return t('overBytes', { size, limit: binarySizeText(limit.bytes) })
-  return isRefused ? t('refusedWhole', { count, size }) : undefined
+  const text = exceeded === 'bytes' ? binarySizeText : keyCount
+  const size = text(exceeded === 'bytes' ? preview.bytes : writtenCount(preview))
+  if (exceeded) return t('overLimit', { size, limit: text(preview.limit[exceeded]) })
+  return isRefused ? t('refusedWhole', { size }) : undefined
 }
 
 /** Returns the name to type before keys are deleted at the root, which itself may have none. */

@@ -1,5 +1,6 @@
 /** The subjects of the revert dialog. */
 
+import type { JSX } from 'preact'
 import { looksSecret } from '../../../transfer/secret-names.ts'
 import type { Bytes } from '../bytes.ts'
 
@@ -43,6 +44,18 @@ export interface Placement {
   /** The file's own folder, which the target's replaces. Only a file with full names has one. */
   readonly from: Bytes | undefined
   readonly move: (into: Bytes, from: Bytes | undefined) => Promise<Apply>
+  /** Comes with the file's reader, so that the first page need not load it. */
+  readonly Form: (props: PlacementProps) => JSX.Element
+}
+
+export interface OptionsProps {
+  readonly target: Apply
+  /** Reports whether the fields name other folders than the preview has. */
+  readonly onEdited: (isEdited: boolean) => void
+}
+
+export interface PlacementProps extends OptionsProps {
+  readonly placement: Placement
 }
 
 export type RevertTarget = Undo | Back | Apply

@@ -64,17 +64,13 @@ const TEXTS = {
     'This may not fit in the cluster’s quota, and would then stop all writes. First raise --quota-backend-bytes.',
     '这可能超出集群的配额，导致所有写入停止。请先提高 --quota-backend-bytes。',
   ],
-  overKeys: [
-    'This write has {count} keys, but one transaction holds at most {limit}.',
-    '此次写入有 {count} 个键，而一个事务最多容纳 {limit} 个。',
-  ],
-  overBytes: [
+  overLimit: [
     'This write has {size}, but one transaction holds at most {limit}.',
     '此次写入有 {size}，而一个事务最多容纳 {limit}。',
   ],
   refusedWhole: [
-    'Nothing was changed: the server refuses {count} keys and {size} in one transaction.',
-    '未作任何更改：服务器拒绝在一个事务中写入 {count} 个键（{size}）。',
+    'The server refuses {size} in one transaction.',
+    '服务器拒绝在一个事务中写入 {size}。',
   ],
   partsRisk: [
     'If you write it in parts, other clients can see it half done.',
@@ -94,9 +90,6 @@ const TEXTS = {
   findingOut: ['A response was lost. Checking what was written…', '有响应丢失，正在核实写入结果……'],
   undoLater: ['You can also undo it later, in History.', '之后也可以在“历史”中撤销。'],
   reviewRest: ['Review the rest', '查看其余的键'],
-  fromFolder: ['From the file’s folder', '文件中的文件夹'],
-  intoFolder: ['Into folder', '目标文件夹'],
-  preview: ['Preview', '预览'],
   progress: ['Reverted {done} of {count} {count|key|keys}…', '已还原 {done} / {count} 个键……'],
   stopped: [
     'Stopped after {done} of {count} {count|key|keys}.',

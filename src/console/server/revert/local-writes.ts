@@ -1,5 +1,5 @@
 /**
- * The write port of a revert inside the server. It calls etcd's API as the console's user, so the
+ * The console's writes inside the server. They call etcd's API as the console's user, so the
  * same permissions, limits and audit log apply as to any client.
  */
 
@@ -45,7 +45,7 @@ export class LocalWrites implements WritePort {
 
   /** Never retries, because the page repeats the whole request. */
   retries(): ReturnType<WritePort['retries']> {
-    return { pauseAfter: (error) => Promise.reject(error as Error) }
+    return { pauseAfter: (error) => Promise.reject(error) }
   }
 
   async #call(path: string, request: Uint8Array): Promise<Uint8Array> {

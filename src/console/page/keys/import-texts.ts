@@ -1,0 +1,22 @@
+/** The texts about an import's file. They load with `files.ts`, and not with the first page. */
+
+import { translator } from '../language.ts'
+
+export const importText = translator({
+  fromFolder: ['From the file’s folder', '文件中的文件夹'],
+  intoFolder: ['Into folder', '目标文件夹'],
+  preview: ['Preview', '预览'],
+  importFormats: [
+    'The file’s name must end in .yaml, .json, .env or .properties.',
+    '文件名必须以 .yaml、.json、.env 或 .properties 结尾。',
+  ],
+  importEmpty: ['The file contains no keys.', '文件中没有任何键。'],
+  importOutside: [
+    '{count} {count|key is|keys are} outside that folder of the file, and left out.',
+    '有 {count} 个键不在文件的该文件夹中，已略过。',
+  ],
+  importLeased: [
+    'The file has {count} {count|key|keys} of leases or locks, such as {key}. {count|It is|They are} left out.',
+    '文件中有 {count} 个属于租约或锁的键（如 {key}），已略过。',
+  ],
+})
