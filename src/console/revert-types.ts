@@ -25,7 +25,7 @@ export interface RevertRequest {
   readonly since?: number
   /** The `next` of the previous response. */
   readonly after?: string
-  /** The user allows several transactions, if one cannot hold the write. */
+  /** One transaction cannot hold the write, and the user has agreed to several. */
   readonly inParts?: boolean
 }
 

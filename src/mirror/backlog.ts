@@ -1,7 +1,7 @@
 /**
  * Changes received from the source and not yet written to the target. Revisions are merged into
- * steps for as long as one transaction holds them, so a lagging target catches up quickly, and never
- * shows a part of a revision that fits. A step keeps only the last change of each key.
+ * steps for as long as one transaction holds them, so a lagging target catches up quickly, and
+ * never shows a part of a revision that fits. A step keeps only the last change of each key.
  */
 
 import type { Key } from '../base/key.ts'

@@ -40,7 +40,7 @@ export interface WriteListener {
   onDoubt?(): void
 }
 
-export interface WriteOptions {
+export interface WriterOptions {
   readonly limits: TxnLimits
   /** The user allows several transactions, if one cannot hold the changes. */
   readonly inParts: boolean
@@ -59,14 +59,14 @@ export const READS_IN_FLIGHT = 16
 export class GuardedWriter {
   readonly #port: WritePort
   readonly #listener: WriteListener
-  readonly #options: WriteOptions
+  readonly #options: WriterOptions
   /** The changes that have no outcome yet, in order. */
   #pending: GuardedChange[] = []
   #size = NO_SIZE
   /** The pending changes that were sent without a response, and so may have taken effect. */
   readonly #inDoubt = new Set<GuardedChange>()
 
-  constructor(port: WritePort, listener: WriteListener, options: WriteOptions) {
+  constructor(port: WritePort, listener: WriteListener, options: WriterOptions) {
     this.#port = port
     this.#listener = listener
     this.#options = options
@@ -193,7 +193,7 @@ export class GuardedWriter {
   }
 }
 
-/** Also returns the depth of the guarded transactions, which is -1 if the request is the only one. */
+/** Also returns the depth of the guards: -1 if the request itself has the only one. */
 function requestOf(
   changes: readonly GuardedChange[],
   maxOps: number,

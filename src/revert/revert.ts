@@ -14,7 +14,7 @@ import { changeOf } from './guarded-change.ts'
 import {
   GuardedWriter,
   type WriteListener,
-  type WriteOptions,
+  type WriterOptions,
   type WriteOutcome,
   type WritePort,
 } from './guarded-writer.ts'
@@ -49,7 +49,7 @@ export async function revert(
   pages: DifferencePages,
   port: WritePort,
   listener: RevertListener,
-  options: WriteOptions,
+  options: WriterOptions,
 ): Promise<void> {
   const writer = new GuardedWriter(port, listener, options)
   for await (const differences of pages) {

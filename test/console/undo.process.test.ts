@@ -51,7 +51,7 @@ describe.skipIf(isMissing(chromium))(suiteName('undo in the console', chromium),
     await person.sees('Reverted 0 of 10,500 keys')
     await person.button('Stop').click()
     firstPart.resolve()
-    await person.sees('Stopped after 10,000 of 10,500 keys.')
+    await person.sees('Stopped after 2,000 of 10,500 keys.')
     await client.put('/big/20499', 'theirs')
     await person.button('Continue').click()
     await person.sees('Reverted 10,499 keys.')

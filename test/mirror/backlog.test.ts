@@ -35,9 +35,8 @@ test('a step ends before a revision that its transaction could hold only in part
     return { changes: Array.from({ length: count }, change), revision, isPartial: false }
   }
   await backlog.add([1, 6000, 6000, 1].map(revisionOf))
-  const steps = [await backlog.take(), await backlog.take()]
-  expect(steps.map(({ changes, changedAt }) => [changes.length, changedAt])).toEqual([
-    [6001, 1],
-    [6001, 3],
-  ])
+  for (const last of [1, 3]) {
+    const { changes, changedAt } = await backlog.take()
+    expect([changes.length, changedAt]).toEqual([6001, last])
+  }
 })

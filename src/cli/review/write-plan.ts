@@ -1,4 +1,4 @@
-/** Compares keys with the state that they should get, and finds out what writing that would take. */
+/** Compares keys with the state that they should get, and measures the write. */
 
 import type { Key } from '../../base/key.ts'
 import type { BulkWriter } from '../../client/errors/no-room.ts'

@@ -145,7 +145,7 @@ test('an undo of 50,000 keys needs consent to parts, whose revisions undo it aga
   expect(await revert({ revisions })).toEqual([{ type: 'needs-parts' }])
   expect(await count()).toBeUndefined()
   const parts = await revert({ revisions, inParts: true })
-  expect(parts.map(({ reverted }) => reverted)).toEqual(Array(5).fill(10_000))
+  expect(parts.map(({ reverted }) => reverted)).toEqual(Array(25).fill(2000))
   expect(await count()).toBe('50000')
   await revert({ revisions: parts.flatMap((part) => part.revisions), inParts: true })
   expect(await count()).toBeUndefined()

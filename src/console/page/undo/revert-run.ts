@@ -1,6 +1,6 @@
 /**
- * Runs a confirmed revert or import. It first checks that the preview is still true, and then repeats
- * one request until no part is left. The repeat of a request whose response was lost reports its write.
+ * Runs a confirmed revert or import. It first checks that the preview is still true, and then
+ * repeats one request until no part is left. After a lost response, the repeat reports the write.
  */
 
 import { useSignal, type ReadonlySignal } from '@preact/signals'
@@ -27,7 +27,7 @@ export interface RevertRun {
   readonly state: ReadonlySignal<'idle' | 'running' | 'stopping'>
   /** Undefined until the first request is sent. */
   readonly progress: ReadonlySignal<RevertProgress | undefined>
-  /** The server has refused the write as one transaction, although the preview expected it to fit. */
+  /** The server has refused one transaction, although the preview expected the write to fit. */
   readonly needsParts: ReadonlySignal<boolean>
   readonly error: ReadonlySignal<unknown>
   /** Starts the run, or continues it. */

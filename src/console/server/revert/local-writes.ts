@@ -15,7 +15,7 @@ export interface LocalWritePorts {
   readonly api: readonly Method[]
 }
 
-/** A read that finds no room would run the whole request again, with the writes that it has made. */
+/** A read that finds no room would run the whole request again, even after its write. */
 class UnreservedCall extends IdentifiedCall {
   override reserve(): void {}
 }

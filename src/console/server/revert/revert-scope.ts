@@ -1,4 +1,4 @@
-/** The keys that a request for a revert or an import concerns, as far as its caller may read them. */
+/** The keys that a revert or an import concerns, as far as its caller may read them. */
 
 import { prefixRange, type KeyRange } from '../../../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../../../base/key.ts'

@@ -48,7 +48,7 @@ export async function writeRevert(
   const scope = await scopeOf(ports, request, call)
   const write = new RevertWrite({ ports, call, scope, screen, limits: await limitsOf(screen) })
   const inParts = request.flag('inParts')
-  const next = await write.collect(request.key('after'))
+  const next = await write.collect(request.key('after'), inParts)
   if (next !== undefined && !inParts) return NEEDS_PARTS
   try {
     await write.send(inParts)
@@ -81,8 +81,11 @@ class RevertWrite {
     this.#parts = parts
   }
 
-  /** Gathers as many changes as one transaction holds. Returns the key of the next one, if any. */
-  async collect(first: Key): Promise<Key | undefined> {
+  /**
+   * Gathers the changes of one transaction, and returns the key at which to go on, if any. A part
+   * ends with its step, because smaller transactions cost the member less memory.
+   */
+  async collect(first: Key, inParts: boolean): Promise<Key | undefined> {
     const { ports, call, scope, screen } = this.#parts
     for (let from: Key | undefined = first; from !== undefined;) {
       const room = new ResponseRoom(call)
@@ -100,6 +103,7 @@ class RevertWrite {
         else if (kind === 'conflict') this.#leave(key, kind)
         else if (kind !== 'leased' && !this.#takes(difference)) return key
       }
+      if (inParts && this.#changes.length > 0) return next
       from = next
     }
     return undefined

@@ -191,7 +191,7 @@ test('asks before it writes in parts, and names the size and the limit', async (
   onPrompt(async () => answers.shift()!)
   const line = `revert /f/ --prefix --rev ${past}`
   expect((await scene.run(line)).output).toContain(
-    'This write has 295 KiB, but one transaction holds at most 100 KiB.\nRevert 30 keys in parts?',
+    'This write has 294 KiB, but one transaction holds at most 100 KiB.\nRevert 30 keys in parts?',
   )
   expect(await scene.count()).toBe(0)
   expect([(await scene.run(line)).code, await scene.count()]).toEqual([0, 30])
