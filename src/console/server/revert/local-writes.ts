@@ -45,7 +45,11 @@ export class LocalWrites implements WritePort {
 
   /** Never retries, because the page repeats the whole request. */
   retries(): ReturnType<WritePort['retries']> {
-    return { pauseAfter: (error) => Promise.reject(error) }
+    return {
+      pauseAfter(error) {
+        throw error
+      },
+    }
   }
 
   async #call(path: string, request: Uint8Array): Promise<Uint8Array> {
