@@ -116,7 +116,7 @@ describe.skipIf(isMissing(chromium))(suiteName('confirmations', chromium), () =>
     const { client } = steps
     const names = Array.from({ length: 12_000 }, (_, i) => `K${1e5 + i}`)
     await client.putAll(names.slice(1, -1).map((name) => [`/wide/${name}`, '1']))
-    const revision = async () => (await client.call('v3/maintenance/status', {})).header.revision
+    const revision = async () => (await client.call('v3/maintenance/status', {}))['header'].revision
     const before = Number(await revision())
     const person = await steps.open('#keys?folder=/wide/')
     await steps.choose('wide.env', names.map((name) => `${name}=1\n`).join(''))
