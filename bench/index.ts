@@ -18,6 +18,7 @@ import { benchGrowth, SOAK_SECONDS } from './growth/scenario.ts'
 import { benchIdle, idleTable } from './footprint/idle.ts'
 import { benchJson, jsonTable } from './requests/json.ts'
 import { benchKubernetes, kubernetesTable } from './requests/kubernetes.ts'
+import { benchLargeTxn, largeTxnTable } from './requests/large-txn.ts'
 import { benchLease, leaseCases } from './requests/lease.ts'
 import { describeMachine, machineLines } from './report/machine.ts'
 import { parseOptions, usage } from './options.ts'
@@ -86,6 +87,10 @@ const benchmarks: Readonly<
   async txn(targets, options) {
     const samples = await benchTxn(targets, options)
     return { samples, text: comparisonTable(targets, txnCases(options), samples) }
+  },
+  async 'large-txn'(targets, options) {
+    const samples = await benchLargeTxn(targets, options)
+    return { samples, text: largeTxnTable(targets, samples) }
   },
   async size(targets, options) {
     const samples = await benchSize(targets, options)

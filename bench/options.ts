@@ -95,6 +95,7 @@ npm run bench -- NAME [options]    run one of these:
   put            256-byte values to random keys out of 100,000
   range          a linearizable get, a serializable get, and a prefix of 100 keys
   txn            a compare that holds with a put, and a mix of four gets to one put
+  large-txn      the CPU time of one transaction with 9,900 guarded changes
   features       each command, client call and route at two sizes; checks how they grow
   list           10,000 objects of 10 KiB in pages of 500, beside 1,000 watches
   lease          keep-alives of 10,000 leases
@@ -119,8 +120,8 @@ npm run bench -- NAME [options]    run one of these:
 
   --clients 1,32,256     numbers of clients to measure (watch-fanout: of watchers)
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
-  --nodes 1              members of each cluster (put, range, lease, idle, continuous --short;
-                         fail-over: 3)
+  --nodes 1              members of each cluster (put, range, large-txn, lease, idle,
+                         continuous --short; fail-over: 3)
   --tls                  clients and peers use TLS (etcd-tool, put, range, txn, lease, watch-lag)
   --short                (continuous) measure only --backup-to; (ordinary-day) only a new cluster
   --seconds 5            length of one measurement (soak: 1500; storm: 10; control-plane: 10, four times for each rate)

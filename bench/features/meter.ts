@@ -22,6 +22,11 @@ export function meterServers(pids: readonly number[]): () => Cost {
   return () => ({ cpuMs: spentSince(before, pids), peakBytes: peakBytesOf(pids[0]!) })
 }
 
+/** Returns the CPU time of a process's main thread so far. */
+export function mainThreadMs(pid: number): number {
+  return parseInt(readFileSync(`/proc/${pid}/schedstat`, 'latin1')) / 1e6
+}
+
 export function meterSelf(): () => Cost {
   writeFileSync('/proc/self/clear_refs', RESET_PEAK)
   const before = process.cpuUsage()
