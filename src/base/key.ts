@@ -21,9 +21,19 @@ interface NativeStrings {
 
 const { latin1Slice } = Buffer.prototype as unknown as NativeStrings
 
-/** Avoids creating a Buffer, which would force a short array out of the V8 heap. */
+/** V8 keeps a typed array of up to this many bytes on its heap. */
+const ON_HEAP_BYTES_MAX = 64
+const scratch = Buffer.alloc(ON_HEAP_BYTES_MAX)
+
+/**
+ * Copies a short array first. Node 24 would otherwise move it out of the V8 heap, which costs
+ * several times as much as the whole conversion.
+ */
 export function keyFromBytes(bytes: Uint8Array, start = 0, end = bytes.length): Key {
-  return latin1Slice.call(bytes, start, end) as Key
+  if (bytes.length > ON_HEAP_BYTES_MAX || end > bytes.length)
+    return latin1Slice.call(bytes, start, end) as Key
+  scratch.set(bytes)
+  return latin1Slice.call(scratch, start, end) as Key
 }
 
 /** Converts text to a key as UTF-8. For keys that the program creates, and for tests. */
