@@ -5,33 +5,33 @@
  * delete covers nothing, so a transaction may delete from a key onward and also put a later key.
  */
 
-import type { KeyRange } from '../../../base/key-range.ts'
-import { KeySet } from '../../../base/key-set.ts'
+import { IntervalTree } from '../../../base/interval-tree.ts'
 import type { Key } from '../../../base/key.ts'
+
+interface Deletion {
+  readonly key: Key
+  readonly rangeEnd: Key
+}
 
 export class DeletedKeys {
   readonly #keys = new Set<Key>()
-  readonly #ranges: KeyRange[] = []
-  /** The union of the first `#coveredCount` ranges, extended lazily by `has`. */
-  #covered = new KeySet([])
-  #coveredCount = 0
+  readonly #ranges = new IntervalTree<Deletion>()
 
-  add({ key, rangeEnd }: { readonly key: Key; readonly rangeEnd: Key }): void {
+  add(deletion: Deletion): void {
+    const { key, rangeEnd } = deletion
     if (rangeEnd.length === 0) this.#keys.add(key)
-    else if (key < rangeEnd) this.#ranges.push({ type: 'half-open', start: key, end: rangeEnd })
+    else if (key < rangeEnd) this.#ranges.add(key, rangeEnd, deletion)
   }
 
   addAll(other: DeletedKeys): void {
     for (const key of other.#keys) this.#keys.add(key)
-    for (const range of other.#ranges) this.#ranges.push(range)
+    for (const deletion of other.#ranges.values()) this.add(deletion)
   }
 
   has(key: Key): boolean {
     if (this.#keys.has(key)) return true
-    if (this.#coveredCount < this.#ranges.length) {
-      this.#covered = new KeySet(this.#ranges.slice(this.#coveredCount), this.#covered)
-      this.#coveredCount = this.#ranges.length
-    }
-    return this.#covered.holds({ type: 'point', key })
+    const found: ReadonlySet<Deletion>[] = []
+    this.#ranges.collect(key, found)
+    return found.length > 0
   }
 }

@@ -3,7 +3,6 @@
  * matters: if two apply, clients see the first one's error.
  */
 
-import type { Key } from '../../../base/key.ts'
 import {
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
@@ -14,7 +13,7 @@ import {
   type TxnRequest,
 } from '../../../codec/generated/etcdserverpb.ts'
 import type { ErrorName } from '../../errors.ts'
-import { DeletedKeys } from './deleted-keys.ts'
+import { hasDuplicateKey } from './duplicate-keys.ts'
 
 export function checkRangeRequest(request: RangeRequest): ErrorName | undefined {
   if (request.key.length === 0) return 'empty-key'
@@ -41,18 +40,23 @@ export function checkDeleteRangeRequest(request: DeleteRangeRequest): ErrorName 
  * depth.
  */
 export function checkTxnRequest(request: TxnRequest, maxOps: number): ErrorName | undefined {
-  return (
-    checkOps(request, maxOps) ?? checkOverlaps(request.success) ?? checkOverlaps(request.failure)
-  )
+  const error = checkTree(request, maxOps)
+  if (error !== undefined) return error
+  const hasDuplicate = hasDuplicateKey(request.success) || hasDuplicateKey(request.failure)
+  return hasDuplicate ? 'duplicate-key' : undefined
 }
 
-function checkOps(request: TxnRequest, maxOps: number): ErrorName | undefined {
+function checkTree(request: TxnRequest, maxOps: number): ErrorName | undefined {
   const { compare, success, failure } = request
   const used = Math.max(compare.length, success.length, failure.length)
   if (used > maxOps) return 'too-many-ops'
   if (compare.some((one) => one.key.length === 0)) return 'empty-key'
-  for (const op of [...success, ...failure]) {
-    const error = checkOp(op, maxOps - used)
+  return checkOps(success, maxOps - used) ?? checkOps(failure, maxOps - used)
+}
+
+function checkOps(ops: readonly RequestOp[], maxOps: number): ErrorName | undefined {
+  for (const op of ops) {
+    const error = checkOp(op, maxOps)
     if (error !== undefined) return error
   }
   return undefined
@@ -68,51 +72,8 @@ function checkOp(op: RequestOp, maxOps: number): ErrorName | undefined {
     case 'requestDeleteRange':
       return checkDeleteRangeRequest(request.value)
     case 'requestTxn':
-      return checkOps(request.value, maxOps)
+      return checkTree(request.value, maxOps)
     case undefined:
       return 'key-not-found'
   }
-}
-
-interface Touched {
-  readonly puts: Set<Key>
-  readonly deletes: DeletedKeys
-}
-
-function checkOverlaps(ops: readonly RequestOp[]): ErrorName | undefined {
-  return collectTouched(ops) === undefined ? 'duplicate-key' : undefined
-}
-
-/**
- * Returns the keys that a branch puts and deletes, or undefined if one would be put twice, or both
- * put and deleted. The branches of a nested transaction are exclusive, so they may share keys.
- */
-function collectTouched(ops: readonly RequestOp[]): Touched | undefined {
-  const puts = new Set<Key>()
-  const deletes = new DeletedKeys()
-  for (const { request } of ops) {
-    if (request?.case === 'requestDeleteRange') deletes.add(request.value)
-  }
-  for (const { request } of ops) {
-    if (request?.case !== 'requestTxn') continue
-    const success = collectTouched(request.value.success)
-    const failure = collectTouched(request.value.failure)
-    if (success === undefined || failure === undefined) return undefined
-    for (const branch of [success, failure]) {
-      for (const key of branch.puts) {
-        const inOtherBranch = branch === failure && success.puts.has(key)
-        if ((puts.has(key) && !inOtherBranch) || deletes.has(key)) return undefined
-      }
-      for (const key of branch.puts) puts.add(key)
-    }
-    deletes.addAll(success.deletes)
-    deletes.addAll(failure.deletes)
-  }
-  for (const { request } of ops) {
-    if (request?.case !== 'requestPut') continue
-    const { key } = request.value
-    if (puts.has(key) || deletes.has(key)) return undefined
-    puts.add(key)
-  }
-  return { puts, deletes }
 }
