@@ -204,6 +204,7 @@ const WIRE_NAMES = [
   'LOG_NESTING_MAX',
   'Reader',
   'NO_BYTES',
+  'appended',
   'finish',
   'sizeOfBigint',
   'sizeOfBytes',
@@ -393,7 +394,8 @@ function readCode(message, fields) {
 
 function localCode(key, field, messageName) {
   if (field.oneof !== undefined) return `let ${key}: ${messageName}['${key}']`
-  if (field.repeated) return `const ${key}: ${field.mapping.type}[] = []`
+  if (field.repeated)
+    return `${field.mapping.isMessage ? 'let' : 'const'} ${key}: ${field.mapping.type}[] = []`
   if (field.mapping.isMessage) return `let ${key}: ${field.mapping.type} | undefined`
   const { type, zero } = field.mapping
   const annotation = type === 'Uint8Array' || field.mapping.enumType ? `: ${type}` : ''
@@ -428,7 +430,9 @@ function caseCode(field) {
 function assignCode(field, value) {
   if (field.oneof !== undefined)
     return `${field.oneof} = { case: '${field.name}', value: ${value} }`
-  return field.repeated ? `${field.name}.push(${value})` : `${field.name} = ${value}`
+  if (!field.repeated) return `${field.name} = ${value}`
+  if (field.mapping.isMessage) return `${field.name} = appended(${field.name}, ${value})`
+  return `${field.name}.push(${value})`
 }
 
 // Sizes.

@@ -231,6 +231,16 @@ export class Reader {
   }
 }
 
+/**
+ * Adds a message to a repeated field. Most lists of a nested transaction have one item, and the
+ * first push to an empty array would allocate 17 slots.
+ */
+export function appended<Item>(list: Item[], item: Item): Item[] {
+  if (list.length === 0) return [item]
+  list.push(item)
+  return list
+}
+
 /** Whether the bytes are short and all ASCII, as most names are. */
 function isPlain(bytes: Uint8Array, start: number, length: number): boolean {
   if (length > COPY_HERE_MAX) return false

@@ -4,6 +4,7 @@ import type { Key } from '../../base/key.ts'
 import {
   NO_BYTES,
   Reader,
+  appended,
   finish,
   sizeOfDelimited,
   sizeOfInt,
@@ -249,7 +250,7 @@ export interface RoleInput {
 
 export function readRole(reader: Reader): Role {
   let name: Uint8Array = NO_BYTES
-  const keyPermission: Permission[] = []
+  let keyPermission: Permission[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -258,7 +259,7 @@ export function readRole(reader: Reader): Role {
         break
       case 0x12: {
         const outer = reader.enter()
-        keyPermission.push(readPermission(reader))
+        keyPermission = appended(keyPermission, readPermission(reader))
         reader.leave(outer)
         break
       }

@@ -2,6 +2,7 @@
 
 import {
   Reader,
+  appended,
   finish,
   sizeOfDelimited,
   sizeOfInt,
@@ -100,17 +101,17 @@ export interface ClientListInput {
 }
 
 export function readClientList(reader: Reader): ClientList {
-  const clients: ClientUse[] = []
+  let clients: ClientUse[] = []
   let more = false
-  const shortages: Shortage[] = []
-  const missing: MissingMember[] = []
+  let shortages: Shortage[] = []
+  let missing: MissingMember[] = []
   let otherLeases = 0
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x0a: {
         const outer = reader.enter()
-        clients.push(readClientUse(reader))
+        clients = appended(clients, readClientUse(reader))
         reader.leave(outer)
         break
       }
@@ -119,13 +120,13 @@ export function readClientList(reader: Reader): ClientList {
         break
       case 0x1a: {
         const outer = reader.enter()
-        shortages.push(readShortage(reader))
+        shortages = appended(shortages, readShortage(reader))
         reader.leave(outer)
         break
       }
       case 0x22: {
         const outer = reader.enter()
-        missing.push(readMissingMember(reader))
+        missing = appended(missing, readMissingMember(reader))
         reader.leave(outer)
         break
       }

@@ -5,6 +5,7 @@ import { isNoId, sizeOfHexId, writeHexId } from '../hex-id.ts'
 import {
   NO_BYTES,
   Reader,
+  appended,
   finish,
   sizeOfBigint,
   sizeOfDelimited,
@@ -666,7 +667,7 @@ export interface RangeResponseInput {
 
 export function readRangeResponse(reader: Reader): RangeResponse {
   let header: ResponseHeader | undefined
-  const kvs: Uint8Array[] = []
+  let kvs: Uint8Array[] = []
   let more = false
   let count = 0
   while (reader.pos < reader.end) {
@@ -679,7 +680,7 @@ export function readRangeResponse(reader: Reader): RangeResponse {
         break
       }
       case 0x12:
-        kvs.push(reader.view())
+        kvs = appended(kvs, reader.view())
         break
       case 0x18:
         more = reader.bool()
@@ -1039,7 +1040,7 @@ export interface DeleteRangeResponseInput {
 export function readDeleteRangeResponse(reader: Reader): DeleteRangeResponse {
   let header: ResponseHeader | undefined
   let deleted = 0
-  const prevKvs: Uint8Array[] = []
+  let prevKvs: Uint8Array[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1053,7 +1054,7 @@ export function readDeleteRangeResponse(reader: Reader): DeleteRangeResponse {
         deleted = reader.int64()
         break
       case 0x1a:
-        prevKvs.push(reader.view())
+        prevKvs = appended(prevKvs, reader.view())
         break
       default:
         reader.skip(tag)
@@ -1528,27 +1529,27 @@ export interface TxnRequestInput {
 }
 
 export function readTxnRequest(reader: Reader): TxnRequest {
-  const compare: Compare[] = []
-  const success: RequestOp[] = []
-  const failure: RequestOp[] = []
+  let compare: Compare[] = []
+  let success: RequestOp[] = []
+  let failure: RequestOp[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x0a: {
         const outer = reader.enter()
-        compare.push(readCompare(reader))
+        compare = appended(compare, readCompare(reader))
         reader.leave(outer)
         break
       }
       case 0x12: {
         const outer = reader.enter()
-        success.push(readRequestOp(reader))
+        success = appended(success, readRequestOp(reader))
         reader.leave(outer)
         break
       }
       case 0x1a: {
         const outer = reader.enter()
-        failure.push(readRequestOp(reader))
+        failure = appended(failure, readRequestOp(reader))
         reader.leave(outer)
         break
       }
@@ -1635,7 +1636,7 @@ export interface TxnResponseInput {
 export function readTxnResponse(reader: Reader): TxnResponse {
   let header: ResponseHeader | undefined
   let succeeded = false
-  const responses: ResponseOp[] = []
+  let responses: ResponseOp[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1650,7 +1651,7 @@ export function readTxnResponse(reader: Reader): TxnResponse {
         break
       case 0x1a: {
         const outer = reader.enter()
-        responses.push(readResponseOp(reader))
+        responses = appended(responses, readResponseOp(reader))
         reader.leave(outer)
         break
       }
@@ -2560,7 +2561,7 @@ export function readWatchResponse(reader: Reader): WatchResponse {
   let compactRevision = 0
   let cancelReason = ''
   let fragment = false
-  const events: Event[] = []
+  let events: Event[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2590,7 +2591,7 @@ export function readWatchResponse(reader: Reader): WatchResponse {
         break
       case 0x5a: {
         const outer = reader.enter()
-        events.push(readEvent(reader))
+        events = appended(events, readEvent(reader))
         reader.leave(outer)
         break
       }
@@ -3010,13 +3011,13 @@ export interface LeaseCheckpointRequestInput {
 }
 
 export function readLeaseCheckpointRequest(reader: Reader): LeaseCheckpointRequest {
-  const checkpoints: LeaseCheckpoint[] = []
+  let checkpoints: LeaseCheckpoint[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x0a: {
         const outer = reader.enter()
-        checkpoints.push(readLeaseCheckpoint(reader))
+        checkpoints = appended(checkpoints, readLeaseCheckpoint(reader))
         reader.leave(outer)
         break
       }
@@ -3426,7 +3427,7 @@ export interface LeaseLeasesResponseInput {
 
 export function readLeaseLeasesResponse(reader: Reader): LeaseLeasesResponse {
   let header: ResponseHeader | undefined
-  const leases: LeaseStatus[] = []
+  let leases: LeaseStatus[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -3438,7 +3439,7 @@ export function readLeaseLeasesResponse(reader: Reader): LeaseLeasesResponse {
       }
       case 0x12: {
         const outer = reader.enter()
-        leases.push(readLeaseStatus(reader))
+        leases = appended(leases, readLeaseStatus(reader))
         reader.leave(outer)
         break
       }
@@ -3685,7 +3686,7 @@ export interface MemberAddResponseInput {
 export function readMemberAddResponse(reader: Reader): MemberAddResponse {
   let header: ResponseHeader | undefined
   let member: Member | undefined
-  const members: Member[] = []
+  let members: Member[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -3703,7 +3704,7 @@ export function readMemberAddResponse(reader: Reader): MemberAddResponse {
       }
       case 0x1a: {
         const outer = reader.enter()
-        members.push(readMember(reader))
+        members = appended(members, readMember(reader))
         reader.leave(outer)
         break
       }
@@ -3841,7 +3842,7 @@ export interface MemberRemoveResponseInput {
 
 export function readMemberRemoveResponse(reader: Reader): MemberRemoveResponse {
   let header: ResponseHeader | undefined
-  const members: Member[] = []
+  let members: Member[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -3853,7 +3854,7 @@ export function readMemberRemoveResponse(reader: Reader): MemberRemoveResponse {
       }
       case 0x12: {
         const outer = reader.enter()
-        members.push(readMember(reader))
+        members = appended(members, readMember(reader))
         reader.leave(outer)
         break
       }
@@ -4424,7 +4425,7 @@ export interface AlarmResponseInput {
 
 export function readAlarmResponse(reader: Reader): AlarmResponse {
   let header: ResponseHeader | undefined
-  const alarms: AlarmMember[] = []
+  let alarms: AlarmMember[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -4436,7 +4437,7 @@ export function readAlarmResponse(reader: Reader): AlarmResponse {
       }
       case 0x12: {
         const outer = reader.enter()
-        alarms.push(readAlarmMember(reader))
+        alarms = appended(alarms, readAlarmMember(reader))
         reader.leave(outer)
         break
       }
@@ -6370,7 +6371,7 @@ export interface AuthRoleGetResponseInput {
 
 export function readAuthRoleGetResponse(reader: Reader): AuthRoleGetResponse {
   let header: ResponseHeader | undefined
-  const perm: Permission[] = []
+  let perm: Permission[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -6382,7 +6383,7 @@ export function readAuthRoleGetResponse(reader: Reader): AuthRoleGetResponse {
       }
       case 0x12: {
         const outer = reader.enter()
-        perm.push(readPermission(reader))
+        perm = appended(perm, readPermission(reader))
         reader.leave(outer)
         break
       }

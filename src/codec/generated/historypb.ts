@@ -4,6 +4,7 @@ import type { Key } from '../../base/key.ts'
 import {
   NO_BYTES,
   Reader,
+  appended,
   finish,
   sizeOfBigint,
   sizeOfDelimited,
@@ -392,7 +393,7 @@ export interface ChangesResponseInput {
 
 export function readChangesResponse(reader: Reader): ChangesResponse {
   let header: ResponseHeader | undefined
-  const changes: Change[] = []
+  let changes: Change[] = []
   let more = false
   let compactRevision = 0
   while (reader.pos < reader.end) {
@@ -406,7 +407,7 @@ export function readChangesResponse(reader: Reader): ChangesResponse {
       }
       case 0x12: {
         const outer = reader.enter()
-        changes.push(readChange(reader))
+        changes = appended(changes, readChange(reader))
         reader.leave(outer)
         break
       }
@@ -815,14 +816,14 @@ export interface StampsResponseInput {
 }
 
 export function readStampsResponse(reader: Reader): StampsResponse {
-  const stamps: Stamp[] = []
+  let stamps: Stamp[] = []
   let more = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x0a: {
         const outer = reader.enter()
-        stamps.push(readStamp(reader))
+        stamps = appended(stamps, readStamp(reader))
         reader.leave(outer)
         break
       }

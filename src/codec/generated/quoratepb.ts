@@ -6,6 +6,7 @@ import {
   LOG_NESTING_MAX,
   NO_BYTES,
   Reader,
+  appended,
   finish,
   sizeOfBigint,
   sizeOfDelimited,
@@ -203,7 +204,7 @@ export function readInternalRequest(reader: Reader): InternalRequest {
   let username = ''
   let authRevision = 0
   let isInternal = false
-  const knownCompares: KnownCompare[] = []
+  let knownCompares: KnownCompare[] = []
   let timeMs = 0
   let message = ''
   let request: InternalRequest['request']
@@ -227,7 +228,7 @@ export function readInternalRequest(reader: Reader): InternalRequest {
         break
       case 0x32: {
         const outer = reader.enter()
-        knownCompares.push(readKnownCompare(reader))
+        knownCompares = appended(knownCompares, readKnownCompare(reader))
         reader.leave(outer)
         break
       }
@@ -1188,7 +1189,7 @@ export interface LeaseCheckpointsInput {
 
 export function readLeaseCheckpoints(reader: Reader): LeaseCheckpoints {
   let term = 0
-  const leases: LeaseRemaining[] = []
+  let leases: LeaseRemaining[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1197,7 +1198,7 @@ export function readLeaseCheckpoints(reader: Reader): LeaseCheckpoints {
         break
       case 0x12: {
         const outer = reader.enter()
-        leases.push(readLeaseRemaining(reader))
+        leases = appended(leases, readLeaseRemaining(reader))
         reader.leave(outer)
         break
       }
@@ -1434,7 +1435,7 @@ export function readPlaceUse(reader: Reader): PlaceUse {
   let placeId = ''
   let location = ''
   let number = 0
-  const tags: PlaceTag[] = []
+  let tags: PlaceTag[] = []
   let savedRevision = 0
   let savedTimeMs = 0
   let isContested = false
@@ -1452,7 +1453,7 @@ export function readPlaceUse(reader: Reader): PlaceUse {
         break
       case 0x22: {
         const outer = reader.enter()
-        tags.push(readPlaceTag(reader))
+        tags = appended(tags, readPlaceTag(reader))
         reader.leave(outer)
         break
       }
@@ -2392,7 +2393,7 @@ export interface MemberPromotionInput {
 
 export function readMemberPromotion(reader: Reader): MemberPromotion {
   let memberId = ''
-  const members: Member[] = []
+  let members: Member[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2401,7 +2402,7 @@ export function readMemberPromotion(reader: Reader): MemberPromotion {
         break
       case 0x12: {
         const outer = reader.enter()
-        members.push(readMember(reader))
+        members = appended(members, readMember(reader))
         reader.leave(outer)
         break
       }
@@ -2541,7 +2542,7 @@ export interface ReportRequestInput {
 }
 
 export function readReportRequest(reader: Reader): ReportRequest {
-  const leases: GrantedLease[] = []
+  let leases: GrantedLease[] = []
   let key = '' as Key
   let keyRevision = 0
   let withClients = false
@@ -2555,7 +2556,7 @@ export function readReportRequest(reader: Reader): ReportRequest {
     switch (tag) {
       case 0x0a: {
         const outer = reader.enter()
-        leases.push(readGrantedLease(reader))
+        leases = appended(leases, readGrantedLease(reader))
         reader.leave(outer)
         break
       }
@@ -2829,17 +2830,17 @@ export function readMemberReport(reader: Reader): MemberReport {
   let quotaBytes = 0
   let syncs = 0
   let slowSyncs = 0
-  const progress: ProgressReport[] = []
-  const holders: HolderReport[] = []
-  const jobs: JobReport[] = []
+  let progress: ProgressReport[] = []
+  let holders: HolderReport[] = []
+  let jobs: JobReport[] = []
   let backup: BackupReport | undefined
   let clients: ClientList | undefined
   let hasQuotas = false
   let hasSettings = false
-  const watches: KeyWatch[] = []
+  let watches: KeyWatch[] = []
   let watchCount = 0
   let memory: MemoryReport | undefined
-  const memoryHistory: MemoryReport[] = []
+  let memoryHistory: MemoryReport[] = []
   let metrics = ''
   let slowRequests = ''
   let keepsReports = false
@@ -2880,19 +2881,19 @@ export function readMemberReport(reader: Reader): MemberReport {
         break
       case 0x5a: {
         const outer = reader.enter()
-        progress.push(readProgressReport(reader))
+        progress = appended(progress, readProgressReport(reader))
         reader.leave(outer)
         break
       }
       case 0x62: {
         const outer = reader.enter()
-        holders.push(readHolderReport(reader))
+        holders = appended(holders, readHolderReport(reader))
         reader.leave(outer)
         break
       }
       case 0x6a: {
         const outer = reader.enter()
-        jobs.push(readJobReport(reader))
+        jobs = appended(jobs, readJobReport(reader))
         reader.leave(outer)
         break
       }
@@ -2916,7 +2917,7 @@ export function readMemberReport(reader: Reader): MemberReport {
         break
       case 0xaa: {
         const outer = reader.enter()
-        watches.push(readKeyWatch(reader))
+        watches = appended(watches, readKeyWatch(reader))
         reader.leave(outer)
         break
       }
@@ -2931,7 +2932,7 @@ export function readMemberReport(reader: Reader): MemberReport {
       }
       case 0xc2: {
         const outer = reader.enter()
-        memoryHistory.push(readMemoryReport(reader))
+        memoryHistory = appended(memoryHistory, readMemoryReport(reader))
         reader.leave(outer)
         break
       }

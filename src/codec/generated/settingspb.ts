@@ -4,6 +4,7 @@ import type { Key } from '../../base/key.ts'
 import {
   NO_BYTES,
   Reader,
+  appended,
   finish,
   sizeOfBigint,
   sizeOfDelimited,
@@ -52,14 +53,14 @@ export interface CheckRequestInput {
 }
 
 export function readCheckRequest(reader: Reader): CheckRequest {
-  const values: CheckedValue[] = []
+  let values: CheckedValue[] = []
   let pattern: Uint8Array = NO_BYTES
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x0a: {
         const outer = reader.enter()
-        values.push(readCheckedValue(reader))
+        values = appended(values, readCheckedValue(reader))
         reader.leave(outer)
         break
       }
@@ -191,7 +192,7 @@ export function readCheckResponse(reader: Reader): CheckResponse {
   const warnings: string[] = []
   let hasSchemas = false
   let maxRequestBytes = 0
-  const rooms: QuotaRoom[] = []
+  let rooms: QuotaRoom[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -209,7 +210,7 @@ export function readCheckResponse(reader: Reader): CheckResponse {
         break
       case 0x2a: {
         const outer = reader.enter()
-        rooms.push(readQuotaRoom(reader))
+        rooms = appended(rooms, readQuotaRoom(reader))
         reader.leave(outer)
         break
       }
@@ -467,14 +468,14 @@ export interface SchemasResponseInput {
 }
 
 export function readSchemasResponse(reader: Reader): SchemasResponse {
-  const schemas: PatternSchema[] = []
+  let schemas: PatternSchema[] = []
   let more = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x0a: {
         const outer = reader.enter()
-        schemas.push(readPatternSchema(reader))
+        schemas = appended(schemas, readPatternSchema(reader))
         reader.leave(outer)
         break
       }
@@ -633,13 +634,13 @@ export interface AwaitSchemasResponseInput {
 }
 
 export function readAwaitSchemasResponse(reader: Reader): AwaitSchemasResponse {
-  const missing: MissingMember[] = []
+  let missing: MissingMember[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x0a: {
         const outer = reader.enter()
-        missing.push(readMissingMember(reader))
+        missing = appended(missing, readMissingMember(reader))
         reader.leave(outer)
         break
       }
@@ -861,9 +862,9 @@ export interface WatchersResponseInput {
 
 export function readWatchersResponse(reader: Reader): WatchersResponse {
   let revision = 0
-  const watches: KeyWatch[] = []
+  let watches: KeyWatch[] = []
   let count = 0
-  const missing: MissingMember[] = []
+  let missing: MissingMember[] = []
   let followerCount = 0
   let keepsReports = false
   const olderMembers: string[] = []
@@ -876,7 +877,7 @@ export function readWatchersResponse(reader: Reader): WatchersResponse {
         break
       case 0x12: {
         const outer = reader.enter()
-        watches.push(readKeyWatch(reader))
+        watches = appended(watches, readKeyWatch(reader))
         reader.leave(outer)
         break
       }
@@ -885,7 +886,7 @@ export function readWatchersResponse(reader: Reader): WatchersResponse {
         break
       case 0x22: {
         const outer = reader.enter()
-        missing.push(readMissingMember(reader))
+        missing = appended(missing, readMissingMember(reader))
         reader.leave(outer)
         break
       }
@@ -1065,7 +1066,7 @@ export function readKeyWatch(reader: Reader): KeyWatch {
   let isCurrent = false
   let purpose = ''
   let report: FollowerReport | undefined
-  const ranges: WatchedRange[] = []
+  let ranges: WatchedRange[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1098,7 +1099,7 @@ export function readKeyWatch(reader: Reader): KeyWatch {
       }
       case 0x4a: {
         const outer = reader.enter()
-        ranges.push(readWatchedRange(reader))
+        ranges = appended(ranges, readWatchedRange(reader))
         reader.leave(outer)
         break
       }

@@ -5,6 +5,7 @@ import { isNoId, sizeOfHexId, writeHexId } from '../hex-id.ts'
 import {
   NO_BYTES,
   Reader,
+  appended,
   finish,
   sizeOfBigint,
   sizeOfDelimited,
@@ -351,7 +352,7 @@ export function readStandbyStatus(reader: Reader): StandbyStatus {
   let authEnabled = false
   let attempt = 0
   let isPromoted = false
-  const leases: LeaseTtl[] = []
+  let leases: LeaseTtl[] = []
   let usersDigest = 0
   let record: SourceRecord | undefined
   let nowMs = 0
@@ -387,7 +388,7 @@ export function readStandbyStatus(reader: Reader): StandbyStatus {
         break
       case 0x4a: {
         const outer = reader.enter()
-        leases.push(readLeaseTtl(reader))
+        leases = appended(leases, readLeaseTtl(reader))
         reader.leave(outer)
         break
       }
@@ -935,9 +936,9 @@ export interface AppendRequestInput {
 
 export function readAppendRequest(reader: Reader): AppendRequest {
   let afterRevision = 0
-  const leases: LeaseTtl[] = []
-  const revisions: WholeRevision[] = []
-  const endedLeases: LeaseTtl[] = []
+  let leases: LeaseTtl[] = []
+  let revisions: WholeRevision[] = []
+  let endedLeases: LeaseTtl[] = []
   let record: SourceRecord | undefined
   let endsBreak = false
   while (reader.pos < reader.end) {
@@ -948,19 +949,19 @@ export function readAppendRequest(reader: Reader): AppendRequest {
         break
       case 0x12: {
         const outer = reader.enter()
-        leases.push(readLeaseTtl(reader))
+        leases = appended(leases, readLeaseTtl(reader))
         reader.leave(outer)
         break
       }
       case 0x1a: {
         const outer = reader.enter()
-        revisions.push(readWholeRevision(reader))
+        revisions = appended(revisions, readWholeRevision(reader))
         reader.leave(outer)
         break
       }
       case 0x22: {
         const outer = reader.enter()
-        endedLeases.push(readLeaseTtl(reader))
+        endedLeases = appended(endedLeases, readLeaseTtl(reader))
         reader.leave(outer)
         break
       }
@@ -1080,14 +1081,14 @@ export interface WholeRevisionInput {
 }
 
 export function readWholeRevision(reader: Reader): WholeRevision {
-  const changes: KeyChange[] = []
+  let changes: KeyChange[] = []
   let stamp: Stamp | undefined
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x0a: {
         const outer = reader.enter()
-        changes.push(readKeyChange(reader))
+        changes = appended(changes, readKeyChange(reader))
         reader.leave(outer)
         break
       }
@@ -1302,8 +1303,8 @@ export interface SetUsersRequestInput {
 export function readSetUsersRequest(reader: Reader): SetUsersRequest {
   let enabled = false
   let authRevision = 0
-  const users: SourceUser[] = []
-  const roles: SourceRole[] = []
+  let users: SourceUser[] = []
+  let roles: SourceRole[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1315,13 +1316,13 @@ export function readSetUsersRequest(reader: Reader): SetUsersRequest {
         break
       case 0x1a: {
         const outer = reader.enter()
-        users.push(readSourceUser(reader))
+        users = appended(users, readSourceUser(reader))
         reader.leave(outer)
         break
       }
       case 0x22: {
         const outer = reader.enter()
-        roles.push(readSourceRole(reader))
+        roles = appended(roles, readSourceRole(reader))
         reader.leave(outer)
         break
       }
@@ -1494,7 +1495,7 @@ export interface SourceRoleInput {
 
 export function readSourceRole(reader: Reader): SourceRole {
   let name = ''
-  const permissions: Permission[] = []
+  let permissions: Permission[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1503,7 +1504,7 @@ export function readSourceRole(reader: Reader): SourceRole {
         break
       case 0x12: {
         const outer = reader.enter()
-        permissions.push(readPermission(reader))
+        permissions = appended(permissions, readPermission(reader))
         reader.leave(outer)
         break
       }

@@ -3,6 +3,7 @@
 import type { Key } from '../../base/key.ts'
 import {
   Reader,
+  appended,
   finish,
   sizeOfDelimited,
   sizeOfInt,
@@ -225,7 +226,7 @@ export interface FolderSizesInput {
 
 export function readFolderSizes(reader: Reader): FolderSizes {
   let revision = 0
-  const entries: EntrySize[] = []
+  let entries: EntrySize[] = []
   let entryCount = 0
   let keyCount = 0
   let currentBytes = 0
@@ -238,7 +239,7 @@ export function readFolderSizes(reader: Reader): FolderSizes {
         break
       case 0x12: {
         const outer = reader.enter()
-        entries.push(readEntrySize(reader))
+        entries = appended(entries, readEntrySize(reader))
         reader.leave(outer)
         break
       }
@@ -468,13 +469,13 @@ export interface QuotasResponseInput {
 }
 
 export function readQuotasResponse(reader: Reader): QuotasResponse {
-  const quotas: QuotaUse[] = []
+  let quotas: QuotaUse[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x0a: {
         const outer = reader.enter()
-        quotas.push(readQuotaUse(reader))
+        quotas = appended(quotas, readQuotaUse(reader))
         reader.leave(outer)
         break
       }
@@ -658,13 +659,13 @@ export interface AwaitQuotasResponseInput {
 }
 
 export function readAwaitQuotasResponse(reader: Reader): AwaitQuotasResponse {
-  const missing: MissingMember[] = []
+  let missing: MissingMember[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x0a: {
         const outer = reader.enter()
-        missing.push(readMissingMember(reader))
+        missing = appended(missing, readMissingMember(reader))
         reader.leave(outer)
         break
       }
