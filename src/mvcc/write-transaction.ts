@@ -89,8 +89,7 @@ export class WriteTransaction {
   /** Deletes every live key in the range, and returns their last versions in key order. */
   deleteRange(range: KeyRange): readonly KeyVersion[] {
     this.#checkOpen()
-    const end = rangeEnd(range)
-    const deleted = this.#index.versionsAt(rangeStart(range), end, this.readRevision, Infinity)
+    const deleted = this.#liveVersions(range)
     for (const version of deleted) this.#delete(version)
     return deleted
   }
@@ -138,6 +137,13 @@ export class WriteTransaction {
     this.#onEnd(revision, this.#sweeps)
     if (this.#sweeps.length === 0) return { revision, changes: this.#changes }
     return { revision, sweeps: this.#sweeps, changes: this.#changes }
+  }
+
+  #liveVersions(range: KeyRange): KeyVersion[] {
+    if (range.type !== 'point')
+      return this.#index.versionsAt(rangeStart(range), rangeEnd(range), this.readRevision, Infinity)
+    const version = this.#index.versionAt(range.key, this.readRevision)
+    return version === undefined ? [] : [version]
   }
 
   #addSweep(keys: SweptKeys, count: number): Sweep {

@@ -171,7 +171,7 @@ function executePath(
   records: ResponseRecords,
 ): TxnResponseInput {
   let nested = 0
-  const responses = path.ops.map(({ request }): ResponseOpInput => {
+  const results = path.ops.map(({ request }): ResponseOpInput => {
     switch (request?.case) {
       case 'requestRange': {
         const value = { header: { revision: transaction.readRevision } }
@@ -191,14 +191,14 @@ function executePath(
       case 'requestTxn': {
         const taken = path.nested[nested++]
         assert(taken !== undefined, 'a nested transaction has a path')
-        const value = { header: {}, ...executePath(kv, transaction, taken, records) }
-        return { response: { case: 'responseTxn', value } }
+        const { succeeded, responses } = executePath(kv, transaction, taken, records)
+        return { response: { case: 'responseTxn', value: { header: {}, succeeded, responses } } }
       }
       case undefined:
         return {}
     }
   })
-  return { succeeded: path.succeeded, responses }
+  return { succeeded: path.succeeded, responses: results }
 }
 
 /** Completes `response`. It needs `records` only for a previous value. */

@@ -2,7 +2,7 @@
 
 import { keyRange } from '../../../base/key-range.ts'
 import { EMPTY_KEY } from '../../../base/key.ts'
-import type { Compare, TxnRequest } from '../../../codec/generated/etcdserverpb.ts'
+import type { Compare, RequestOp, TxnRequest } from '../../../codec/generated/etcdserverpb.ts'
 import type { KnownCompare } from '../../../codec/generated/quoratepb.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import { ChangedKeysCompare, CompareExecution } from '../../apply/compare.ts'
@@ -17,11 +17,15 @@ export function hasLargeCompare(store: Store, request: TxnRequest, keysMin: numb
   const { compare, success, failure } = request
   return (
     compare.some((one) => isLarge(store, one, keysMin)) ||
-    [success, failure].some((ops) =>
-      ops.some(
-        ({ request: op }) => op?.case === 'requestTxn' && hasLargeCompare(store, op.value, keysMin),
-      ),
-    )
+    nestsLargeCompare(store, success, keysMin) ||
+    nestsLargeCompare(store, failure, keysMin)
+  )
+}
+
+function nestsLargeCompare(store: Store, ops: readonly RequestOp[], keysMin: number): boolean {
+  return ops.some(
+    ({ request }) =>
+      request?.case === 'requestTxn' && hasLargeCompare(store, request.value, keysMin),
   )
 }
 
