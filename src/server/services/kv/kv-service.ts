@@ -37,7 +37,7 @@ import {
   checkRangeRequest,
   checkTxnRequest,
 } from './request-check.ts'
-import type { WriteLimits } from './response-reservation.ts'
+import type { ResponseReservation, WriteLimits } from './response-reservation.ts'
 import { ResponseGuard } from './response-guard.ts'
 import type { CheckedWrite } from './key-writes.ts'
 import type { QuotaGuard } from '../usage/quota-guard.ts'
@@ -191,9 +191,14 @@ export class KvService {
     return this.#propose<TxnResponseInput>(proposed, caller, known).promise()
   }
 
+  #completionOf<Response extends Headed>(request: object, caller: Caller): Completion<Response> {
+    const takeReservation = this.#responses.reservationOf(request, caller)
+    return (response, deferred) => this.#complete(takeReservation, response, deferred, caller)
+  }
+
   /** Reads the deferred parts of the response to an applied transaction or deletion. */
   async #complete<Response extends Headed>(
-    request: object,
+    takeReservation: () => ResponseReservation,
     response: Response,
     deferred: readonly DeferredValues[],
     caller: Caller,
@@ -201,7 +206,7 @@ export class KvService {
     const { reads, store } = this.#parts
     // Replacing the state loses these values. The write did happen, so report an unknown outcome.
     if (!reads.isOpen) throw etcdError('timeout')
-    const reservation = this.#responses.reservationOf(request, caller)
+    const reservation = takeReservation()
     const newSlice = (): IsOver => this.#reads.newSlice()
     const reserve = (bytes: number): Promise<void> => reservation.reserve(bytes, bytes)
     try {
@@ -243,10 +248,8 @@ export class KvService {
     caller: Caller,
     known?: readonly KnownCompare[],
   ): Pending<Response> {
-    const complete: Completion<Response> | undefined =
-      request.case === 'put'
-        ? undefined
-        : (response, deferred) => this.#complete(request.value, response, deferred, caller)
+    const complete =
+      request.case === 'put' ? undefined : this.#completionOf<Response>(request.value, caller)
     const response = new ProposedResponse<Response>(this.#parts.headers, complete)
     this.#parts.proposer.submit(request, caller, 'client', response, known)
     return response

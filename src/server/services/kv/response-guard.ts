@@ -69,12 +69,18 @@ export class ResponseGuard {
     )
   }
 
-  /** Returns the reservation of a write that has been applied. The caller releases it. */
-  reservationOf(request: object, caller: Caller): ResponseReservation {
-    const reservation =
-      this.#reservations.get(request) ?? new ResponseReservation(caller, this.#limits)
-    reservation.isApplied = true
-    return reservation
+  /**
+   * Call it when the write is proposed. The result gives the write's reservation once it has been
+   * applied, and the caller releases that. It does not keep the request, which is several times as
+   * large as its log entry.
+   */
+  reservationOf(request: object, caller: Caller): () => ResponseReservation {
+    const measured = this.#reservations.get(request)
+    return () => {
+      const reservation = measured ?? new ResponseReservation(caller, this.#limits)
+      reservation.isApplied = true
+      return reservation
+    }
   }
 
   async #measureFirst<Response>(
