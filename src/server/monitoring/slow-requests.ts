@@ -10,7 +10,8 @@ import type { Clock, LogFields, Logger } from '../../base/ports.ts'
 import { visibleName } from '../../base/visible-text.ts'
 import type { Entry } from '../../raft/types.ts'
 import type { RangeRequest, TxnRequest } from '../../codec/generated/etcdserverpb.ts'
-import { decodeInternalRequest } from '../../codec/generated/quoratepb.ts'
+import { readInternalRequest } from '../../codec/generated/quoratepb.ts'
+import { Reader } from '../../codec/wire.ts'
 import type { Caller } from '../caller.ts'
 import type { Stages, TimedOutWrite } from '../stages.ts'
 
@@ -162,9 +163,28 @@ function shortName(name: string): string {
   return visibleName(name.slice(0, NAME_LENGTH_MAX))
 }
 
+/** The deepest message that a description uses: a transaction, its operation, and that one's range. */
+const DESCRIBED_DEPTH = 3
+
+/** Reads deeper messages as empty, so that describing a large write does not slow it down more. */
+class ShallowReader extends Reader {
+  #depth = 0
+
+  override enter(): number {
+    const outer = super.enter()
+    if (++this.#depth > DESCRIBED_DEPTH) this.pos = this.end
+    return outer
+  }
+
+  override leave(outer: number): void {
+    this.#depth--
+    super.leave(outer)
+  }
+}
+
 function writeFields({ type, data }: Pick<Entry, 'type' | 'data'>): LogFields {
   if (type === 'EntryConfChange') return { request: 'member change' }
-  const { request } = decodeInternalRequest(data)
+  const { request } = readInternalRequest(new ShallowReader(data))
   switch (request?.case) {
     case 'put':
       return { request: 'put', ...rangeFields(request.value.key) }

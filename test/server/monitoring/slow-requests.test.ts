@@ -6,7 +6,16 @@ import { SERVER } from '../../../src/server/caller.ts'
 import { BlockWrites } from '../../../src/server/consensus/write-stages.ts'
 import { SlowRequests } from '../../../src/server/monitoring/slow-requests.ts'
 import { ManualClock, recordingLogger } from '../support/doubles.ts'
-import { bytes, deleteRequest, k, putRequest, rangeRequest } from '../support/requests.ts'
+import {
+  bytes,
+  deleteRequest,
+  k,
+  putOp,
+  putRequest,
+  rangeOp,
+  rangeRequest,
+  txnOp,
+} from '../support/requests.ts'
 import { TestServer } from '../support/test-server.ts'
 
 describe('the time of a write', () => {
@@ -105,4 +114,16 @@ test('a slow login names its user', () => {
   const data = encodeInternalRequest({ request: { case: 'login', value: { name: 'ann' } } })
   slow.onWrite({ type: 'EntryNormal', index: 1, term: 1, data }, 500, {}, SERVER)
   expect(slow.last[0]?.about).toEqual({ request: 'login', client: 'ann', bytes: data.length })
+})
+
+test('describes a slow transaction by its first read, without decoding the nested ones', () => {
+  const limits = { warningApplyMs: 0, warningRequestMs: 0 }
+  const slow = new SlowRequests(limits, new ManualClock(), recordingLogger())
+  const failure = [txnOp({ success: [putOp('nested')] })]
+  const value = { success: [rangeOp({ key: k('a'), rangeEnd: k('z') })], failure }
+  const data = Buffer.from(encodeInternalRequest({ request: { case: 'txn', value } }))
+  // The nested put's key now claims more bytes than there are, so decoding it would throw.
+  data[data.indexOf('nested') - 1] = 127
+  slow.onWrite({ type: 'EntryNormal', index: 1, term: 1, data }, 500, {}, SERVER)
+  expect(slow.last[0]?.about).toMatchObject({ key: 'a', 'range-end': 'z', operations: 2 })
 })
