@@ -23,6 +23,10 @@ export function writesOf({ success, failure }: TxnRequest, writes: KeyWrite[] = 
   return writes
 }
 
+export function putsIn(writes: readonly KeyWrite[]): PutRequest[] {
+  return writes.filter((one) => one.case === 'put').map(({ value }) => value)
+}
+
 /**
  * Returns the writes that a transaction would make at the current revision, which the caller pins.
  */

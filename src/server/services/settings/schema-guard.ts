@@ -18,8 +18,9 @@ import type { ReadIndex } from '../../consensus/read-index.ts'
 import type { SlicedReads } from '../../reads/sliced-reads.ts'
 import { etcdError, type ErrorName } from '../../errors.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
-import { writesOf, type CheckedWrite, type KeyWrite } from '../kv/key-writes.ts'
-import { SCHEMAS_MAX, type SchemaTable, type StoredSchema } from './schema-table.ts'
+import { putsIn, writesOf, type CheckedWrite, type KeyWrite } from '../kv/key-writes.ts'
+import { nearbyRules } from '../nearby-rules.ts'
+import { needsCheck, SCHEMAS_MAX, type SchemaTable, type StoredSchema } from './schema-table.ts'
 import { SchemaThread } from './schema-thread.ts'
 import type { ValueCheckResult } from './value-check.ts'
 
@@ -35,6 +36,7 @@ export interface SchemaGuardParts {
 const SCHEMA_BYTES_MAX = 256 * 1024
 const NAME_BYTES = 200
 const PATTERNS_LOGGED = 10
+const UTF8 = new TextDecoder()
 const SCHEMA_RANGE = prefixRange(SCHEMA_PREFIX)
 
 export class SchemaGuard {
@@ -48,11 +50,11 @@ export class SchemaGuard {
 
   /** Whether a write must pass `admit`. It is on the path of every write. */
   concerns(write: CheckedWrite): boolean {
-    const { applier, schemas } = this.#parts
-    if (write.case === 'put') return schemas.concerns(write.value.key)
-    if (write.case === 'txn') return writesOf(write.value).some((inner) => this.concerns(inner))
-    if (applier.auth.enabled) return mayDeleteSchemas(write)
-    return schemas.all.length > 0 && this.#changesSchemas(write)
+    const { all } = this.#parts.schemas
+    if (write.case !== 'txn') return this.#concernsOne(write, all)
+    const writes = writesOf(write.value)
+    const nearby = nearbyRules(all, putsIn(writes))
+    return writes.some((one) => this.#concernsOne(one, nearby))
   }
 
   /** Checks both branches of a transaction, as permissions are. Rejects with a StatusError. */
@@ -73,7 +75,7 @@ export class SchemaGuard {
     if (refusal() !== undefined) await readIndex.wait()
     const error = refusal()
     if (error !== undefined) throw etcdError(error)
-    const puts = writes.flatMap((one) => (one.case === 'put' ? one.value : []))
+    const puts = putsIn(writes)
     const isLeased = puts.some(({ key, lease }) => lease !== 0n && key.startsWith(SCHEMA_PREFIX))
     const values = puts.filter(({ ignoreValue }) => !ignoreValue)
     const [problem] = isLeased
@@ -95,11 +97,10 @@ export class SchemaGuard {
     const used = new Map<StoredSchema, number>()
     const problems: string[] = []
     const task = await reads.run(caller, async () => {
-      const chosen = pattern
-        ? table.all.filter(({ key }) => key === SCHEMA_PREFIX + pattern)
-        : table.all
+      const nearby = nearbyRules(table.all, puts)
+      const chosen = pattern ? nearby.filter(({ key }) => key === SCHEMA_PREFIX + pattern) : nearby
       const values = puts.flatMap(({ key, value }) => {
-        if (!table.concerns(key)) return []
+        if (!needsCheck(key, nearby)) return []
         const isSchema = key.startsWith(SCHEMA_PREFIX)
         const problem = isSchema ? this.#problemWithSchema(key, value) : undefined
         if (problem !== undefined) problems.push(problem)
@@ -111,7 +112,7 @@ export class SchemaGuard {
       })
       const schemas = [...used.keys()].map(({ key, modRevision }) => ({
         pattern: JSON.stringify(nameOf(key)),
-        text: new TextDecoder().decode(valueOf(applier.store.recordOnce(modRevision))),
+        text: UTF8.decode(valueOf(applier.store.recordOnce(modRevision))),
       }))
       return { schemas, values }
     })
@@ -145,9 +146,17 @@ export class SchemaGuard {
     })
   }
 
+  #concernsOne(write: KeyWrite, nearby: readonly StoredSchema[]): boolean {
+    const { applier, schemas } = this.#parts
+    if (write.case === 'put') return needsCheck(write.value.key, nearby)
+    if (applier.auth.enabled) return mayDeleteSchemas(write)
+    return schemas.all.length > 0 && this.#changesSchemas(write)
+  }
+
   #changesSchemas({ case: type, value }: KeyWrite): boolean {
     if (type === 'put') return value.key.startsWith(SCHEMA_PREFIX)
     const range = keyRange(value.key, value.rangeEnd)
+    if (!rangesOverlap(range, SCHEMA_RANGE)) return false
     return this.#parts.schemas.all.some(({ key }) => rangeContains(range, key))
   }
 
@@ -170,6 +179,6 @@ function mayDeleteSchemas({ case: type, value }: KeyWrite): boolean {
  */
 function nameOf(key: Key): string {
   const name = key.startsWith(SCHEMA_PREFIX) ? key.slice(SCHEMA_PREFIX.length) : key
-  const text = new TextDecoder().decode(keyToBytes(name.slice(-NAME_BYTES) as Key))
+  const text = UTF8.decode(keyToBytes(name.slice(-NAME_BYTES) as Key))
   return name.length > NAME_BYTES ? `…${text}` : text
 }

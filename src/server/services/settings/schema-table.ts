@@ -9,7 +9,7 @@ import type { Store } from '../../../mvcc/store.ts'
 
 export type StoredSchema = KeyVersion & KeyPattern
 
-/** Every put is compared with every pattern. */
+/** A single put is compared with every pattern. */
 export const SCHEMAS_MAX = 1000
 
 const RANGE = prefixRange(SCHEMA_PREFIX)
@@ -34,14 +34,14 @@ export class SchemaTable {
       .map((version) => ({ ...version, ...keyPattern(version.key.slice(SCHEMA_PREFIX.length)) })))
   }
 
-  /** Whether a put of this key needs a check. */
-  concerns(key: Key): boolean {
-    for (const schema of this.all) if (schema.matches(key)) return true
-    return key.startsWith(SCHEMA_PREFIX)
-  }
-
   onCommit({ changes, sweeps }: Commit): void {
     for (const { key } of changes) if (key.startsWith(SCHEMA_PREFIX)) this.#schemas = undefined
     if (sweeps?.some(({ keys }) => keys.overlaps(RANGE))) this.#schemas = undefined
   }
+}
+
+/** Whether a put of this key needs a check. */
+export function needsCheck(key: Key, schemas: readonly StoredSchema[]): boolean {
+  for (const schema of schemas) if (schema.matches(key)) return true
+  return key.startsWith(SCHEMA_PREFIX)
 }

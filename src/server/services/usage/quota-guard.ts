@@ -17,7 +17,14 @@ import { etcdError } from '../../errors.ts'
 import { runToEnd } from '../../reads/kv-reads.ts'
 import type { SlicedReads } from '../../reads/sliced-reads.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
-import { takenWrites, writesOf, type CheckedWrite, type KeyWrite } from '../kv/key-writes.ts'
+import {
+  putsIn,
+  takenWrites,
+  writesOf,
+  type CheckedWrite,
+  type KeyWrite,
+} from '../kv/key-writes.ts'
+import { nearbyRules } from '../nearby-rules.ts'
 import { createdCount, deletedCount, exceededLimit, QuotaError } from './quota-excess.ts'
 import { QUOTA_RANGE, QUOTAS_MAX, TOO_MANY_QUOTAS, type QuotaTable } from './quota-table.ts'
 
@@ -46,7 +53,9 @@ export class QuotaGuard {
     if (all.length === 0) return false
     // Assume the worst: every put happens, and no deletion.
     const puts = writes.filter((one) => one.case === 'put')
-    return all.some((quota) => exceededLimit(applier.store, quota, puts) !== undefined)
+    return nearbyRules(all, putsIn(puts)).some(
+      (quota) => exceededLimit(applier.store, quota, puts) !== undefined,
+    )
   }
 
   /** Rejects with a StatusError. */
@@ -60,7 +69,7 @@ export class QuotaGuard {
     this.#checkQuotaChanges(write.case === 'txn' ? writesOf(write.value) : [write], caller)
     const taken = write.case === 'txn' ? await this.#takenWrites(write.value, caller) : [write]
     checkNotLeft(caller)
-    for (const quota of quotas.all) {
+    for (const quota of nearbyRules(quotas.all, putsIn(taken))) {
       const resource = exceededLimit(applier.store, quota, taken)
       if (resource !== undefined) throw new QuotaError(quota, resource)
     }
@@ -76,9 +85,7 @@ export class QuotaGuard {
   /** Checks both branches of a transaction, as permissions are. */
   #checkQuotaChanges(writes: readonly KeyWrite[], { identity }: Caller): void {
     const { store, auth } = this.#parts.applier
-    const puts = writes.flatMap((one) =>
-      one.case === 'put' && one.value.key.startsWith(QUOTA_PREFIX) ? one.value : [],
-    )
+    const puts = putsIn(writes).filter(({ key }) => key.startsWith(QUOTA_PREFIX))
     if (puts.length === 0 && deletedCount(store, QUOTA_PREFIX, writes) === 0) return
     const error = problemWithAdministrator(auth, identity)
     if (error !== undefined) throw etcdError(error)

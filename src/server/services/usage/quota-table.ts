@@ -15,6 +15,7 @@ import type { QuotaUse } from '../../../codec/generated/usagepb.ts'
 import { ByteCount } from '../../../mvcc/byte-count.ts'
 import { valueOf } from '../../../mvcc/kv.ts'
 import type { Change, Commit, Store } from '../../../mvcc/store.ts'
+import { nearbyRules } from '../nearby-rules.ts'
 import type { SlicedReads } from '../../reads/sliced-reads.ts'
 import { countMarks } from './mark-count.ts'
 
@@ -25,7 +26,7 @@ export interface FolderQuota {
   readonly markCount: () => number
 }
 
-/** Every put is compared with every quota. */
+/** A single put is compared with every quota. */
 export const QUOTAS_MAX = 256
 export const TOO_MANY_QUOTAS = `a cluster may have at most ${QUOTAS_MAX} quotas`
 export const QUOTA_RANGE = prefixRange(QUOTA_PREFIX)
@@ -91,7 +92,7 @@ export class QuotaTable {
   }
 
   #onWritten(revision: number, changes: readonly Change[]): void {
-    for (const { count } of this.#quotas) count.onWritten(revision, changes)
+    for (const { count } of nearbyRules(this.#quotas, changes)) count.onWritten(revision, changes)
   }
 
   readonly #onDiscarded: ByteCount['onDiscarded'] = (key, revision, bytes) => {
