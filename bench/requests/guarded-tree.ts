@@ -1,4 +1,4 @@
-/** The largest transaction that `apply` sends: three levels of nesting, and a guard for each key. */
+/** A transaction as `apply` sends it: up to three levels of nesting, and a guard for each key. */
 
 import type { Key } from '../../src/base/key.ts'
 import {
@@ -6,8 +6,6 @@ import {
   type RequestOpInput,
   type TxnRequestInput,
 } from '../../src/codec/generated/etcdserverpb.ts'
-
-export const TREE_KEYS = 9900
 
 /** Three levels of this width fit the default of --max-txn-ops. */
 const WIDTH = 42

@@ -1,6 +1,7 @@
 /**
  * large-txn: the CPU time of one transaction with 9,900 guarded changes. Each cycle creates the
  * keys of a new folder, changes them, and deletes them. A write pays for the work that it leaves.
+ * An unmeasured compaction ends the cycle, so that every row has the same store.
  */
 
 import { assert } from '../../src/base/assert.ts'
@@ -10,6 +11,7 @@ import { QUOTA_PREFIX } from '../../src/base/quota-keys.ts'
 import { SCHEMA_PREFIX } from '../../src/base/schema-keys.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { optionsOfAddress } from '../../src/client/library/address-options.ts'
+import type { UserPassword } from '../../src/client/login.ts'
 import { encodeWatchRequest } from '../../src/codec/generated/etcdserverpb.ts'
 import { mainThreadMs, meterServers, untilAtRest } from '../features/meter.ts'
 import { encodeRequest } from '../load-generator/request.ts'
@@ -19,11 +21,13 @@ import { mediansOf } from '../report/row.ts'
 import { fixed, table } from '../report/table.ts'
 import { ServerCluster } from '../servers/server-cluster.ts'
 import type { Target } from '../servers/server-process.ts'
-import { switchOnUsers } from '../servers/users.ts'
+import { PASSWORD, switchOnUsers } from '../servers/users.ts'
 import { inTurns } from '../turns.ts'
 import { connectTo } from './comparison.ts'
-import { guardedTree, TREE_KEYS } from './guarded-tree.ts'
+import { guardedTree } from './guarded-tree.ts'
 
+/** About the most guarded changes that a request may have with default flags. */
+const KEYS = 9900
 const CYCLES = 5
 const REST_MS = 30
 const VALUE = Buffer.from(JSON.stringify('v'.repeat(48)))
@@ -73,12 +77,15 @@ class Run {
   readonly #target: Target
   readonly #cluster: ServerCluster
   readonly #samples: Sample[] = []
+  readonly #pids: readonly number[]
   #client: EtcdClient
+  #root: EtcdClient
 
   constructor(target: Target, cluster: ServerCluster) {
     this.#target = target
     this.#cluster = cluster
-    this.#client = this.#newClient()
+    this.#pids = cluster.members.map(({ pid }) => pid)
+    this.#client = this.#root = this.#newClient()
   }
 
   async all(): Promise<Sample[]> {
@@ -93,20 +100,25 @@ class Run {
     await this.#addRules()
     for (let i = 0; i < CYCLES; i++)
       await this.#cycle('login, quota and schema', `${RULED_FOLDER}${i}/`, 1)
-    this.#client.close()
+    await this.#client.close()
+    await this.#root.close()
     return this.#samples
   }
 
-  #newClient(token?: string): EtcdClient {
+  #newClient(user?: UserPassword): EtcdClient {
     const { host, port } = this.#cluster.endpoints[0]!
-    return new EtcdClient({ ...optionsOfAddress({ endpoints: [`${host}:${port}`] }), token })
+    return new EtcdClient({ ...optionsOfAddress({ endpoints: [`${host}:${port}`] }), user })
   }
 
   async #watch(): Promise<{ close(): void }> {
     const connection = await connectTo(this.#cluster)
     const value = { key: WATCHED_FOLDER, rangeEnd: endOfPrefix(WATCHED_FOLDER) }
     const message = encodeWatchRequest({ requestUnion: { case: 'createRequest', value } })
-    const request = encodeRequest('/etcdserverpb.Watch/Watch', { authority: 'bench', token: '' }, message)
+    const request = encodeRequest(
+      '/etcdserverpb.Watch/Watch',
+      { authority: 'bench', token: '' },
+      message,
+    )
     await new Promise<unknown>((resolve, reject) => {
       connection.open(request, { onData: resolve, onEnd: (_, text) => reject(new Error(text)) })
     })
@@ -116,34 +128,37 @@ class Run {
   /** etcd stores the quota and the schema as ordinary keys, and checks only the login. */
   async #addRules(): Promise<void> {
     const rules = {
-      [`${QUOTA_PREFIX}${RULED_FOLDER}`]: { keys: TREE_KEYS },
+      [`${QUOTA_PREFIX}${RULED_FOLDER}`]: { keys: KEYS },
       [`${SCHEMA_PREFIX}${RULED_FOLDER}**`]: { type: 'string' },
     }
     for (const [key, rule] of Object.entries(rules))
       await this.#client.kv.put({ key: key as Key, value: Buffer.from(JSON.stringify(rule)) })
-    this.#client.close()
-    this.#client = this.#newClient(await switchOnUsers(this.#cluster.endpoints[0]!))
+    await this.#client.close()
+    await switchOnUsers(this.#cluster.endpoints[0]!)
+    this.#client = this.#newClient({ name: 'bench', password: PASSWORD })
+    this.#root = this.#newClient({ name: 'root', password: PASSWORD })
   }
 
   async #cycle(kind: string, folder: string, stride: number): Promise<void> {
     const keys = Array.from(
-      { length: TREE_KEYS },
-      (_, i) => `${folder}${String((i * stride) % TREE_KEYS).padStart(5, '0')}`,
+      { length: KEYS },
+      (_, i) => `${folder}${String((i * stride) % KEYS).padStart(5, '0')}`,
     )
     const created = await this.#write(`create, ${kind}`, keys, 0, VALUE)
     const changed = await this.#write(`change, ${kind}`, keys, created, VALUE)
-    await this.#write(`delete, ${kind}`, keys, changed)
+    const revision = await this.#write(`delete, ${kind}`, keys, changed)
+    await this.#root.kv.compact({ revision, physical: true })
+    await untilAtRest(this.#pids, REST_MS)
   }
 
   /** Resolves with the write's revision. */
   async #write(name: string, keys: string[], guard: number, value?: Buffer): Promise<number> {
     const { members, endpoints } = this.#cluster
-    const pids = members.map(({ pid }) => pid)
     const leader = members.find(({ port }) => port === endpoints[0]?.port)!
-    const meter = meterServers(pids)
+    const meter = meterServers(this.#pids)
     const mainBefore = mainThreadMs(leader.pid)
     const { header } = await this.#client.kv.txn(guardedTree(keys, guard, value))
-    await untilAtRest(pids, REST_MS)
+    await untilAtRest(this.#pids, REST_MS)
     this.#samples.push({
       target: this.#target.label,
       name,

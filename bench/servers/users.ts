@@ -5,7 +5,7 @@ import { GrpcConnection } from '../load-generator/connection.ts'
 import { bytesField, readField, varintField } from '../load-generator/protobuf.ts'
 import { keyPrefix } from '../load-generator/workload.ts'
 
-const PASSWORD = 'bench'
+export const PASSWORD = 'bench'
 
 /** Resolves with the token of the user "bench". */
 export async function switchOnUsers(endpoint: {
