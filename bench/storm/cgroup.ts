@@ -71,6 +71,13 @@ export class Cgroups {
     set(folder, version === 1 ? 'cpu.cfs_quota_us' : 'cpu.max', milliCores * 100)
   }
 
+  /** Lets the group run before other processes, so that it gets its quota on a busy machine. */
+  preferCpu(): void {
+    const { version, folder } = this.#group('cpu')
+    if (version === 1) set(folder, 'cpu.shares', 102_400)
+    else set(folder, 'cpu.weight', 10_000)
+  }
+
   /** Limits the writes to a device such as "7:0". Infinity lifts the limit. */
   limitWrites(device: string, bytesPerSecond: number): void {
     const { version, folder } = this.#group('blkio')

@@ -30,7 +30,7 @@ test(
   suiteName('many puts that keep a large value hurt no member of 128 MiB', cgroups),
   { skip: isMissing(cgroups), timeout: WAIT_MS },
   async (context) => {
-    const site = await Site.start(128, 5000, context)
+    const site = await Site.start({ mib: 128 }, 5000, context)
     const leader = await site.source.leader()
     const late = site.source.members.find((member) => member !== leader)!
     await leader.ok('KV.Put', { key: KEY, value: randomBytes(VALUE_BYTES) })

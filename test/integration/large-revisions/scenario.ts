@@ -3,11 +3,11 @@
 import assert from 'node:assert'
 import { expect, test, type TestContext } from 'vitest'
 import type { Message } from '../../support/clients/grpc-client.ts'
-import { Child } from '../../support/processes/child-process.ts'
 import type { ClusterMember } from '../../support/processes/cluster-member.ts'
-import { findEtcdctl, isMissing, programOf, suiteName } from '../../support/programs/programs.ts'
+import { findEtcdctl, isMissing, suiteName } from '../../support/programs/programs.ts'
 import { untilEventually } from '../../support/until.ts'
 import { FOLDER, keyAt, LAST_KEY, SHAPES, titleOf, valueOf, type Case } from './cases.ts'
+import { keptLease } from './kept-lease.ts'
 import { keysIn, READERS } from './readers.ts'
 import { findCgroups, Site, WAIT_MS } from './site.ts'
 import { overEtcdctl, overGrpc, overJson, overWebSocket, type WatchPlan } from './watchers.ts'
@@ -31,11 +31,11 @@ export function testCases(cases: readonly Case[], pace: Pace): void {
 }
 
 async function run(one: Case, pace: Pace, context: TestContext): Promise<void> {
-  const site = await Site.start(one.mib, pace.electionMs, context)
+  const site = await Site.start({ mib: one.mib }, pace.electionMs, context)
   const member = site.source.member(0)
-  const bystander = await keptLease(site, pace)
+  const bystander = await keptLease(site, pace.ttlSeconds)
   const lease = ['a revocation', 'an expiry'].includes(one.way)
-    ? await keptLease(site, pace)
+    ? await keptLease(site, pace.ttlSeconds)
     : undefined
   const keys = await fill(site, one, lease?.id)
   const { revision } = await member.status()
@@ -63,14 +63,6 @@ async function run(one: Case, pace: Pace, context: TestContext): Promise<void> {
     bystander.keeper.tail(),
   ).toBeGreaterThan(0)
   expect((await member.ok('Maintenance.Alarm', { action: 'GET' }))['alarms']).toEqual([])
-}
-
-/** Go's client renews it, so a busy test process cannot lose it. */
-async function keptLease(site: Site, { ttlSeconds }: Pace): Promise<{ id: string; keeper: Child }> {
-  const { ID: id } = await site.source.member(0).ok('Lease.LeaseGrant', { TTL: ttlSeconds })
-  const flags = [`--endpoints=${site.sourceUrls}`, ...site.tlsFlags()]
-  const args = ['lease', 'keep-alive', BigInt(id).toString(16), ...flags]
-  return { id, keeper: site.bed.track(new Child(programOf(findEtcdctl()).path, args)) }
 }
 
 /** Returns the number of keys. */

@@ -25,16 +25,31 @@ const ON_DISK = '/var/tmp'
 
 type Command = readonly [string, ...string[]]
 
-export function findCgroups(): Need {
+/** The limits of each process. */
+export interface Limits {
+  readonly mib: number
+  readonly milliCores?: number
+}
+
+export function findCgroups(limits: Limits = { mib: 1024 }): Need {
   const cleanup = new Cleanup()
   try {
-    new Cgroups(cleanup).limitMemory(2 ** 30)
+    newGroup(limits, cleanup)
     return { ok: true }
   } catch {
     return need(false, 'this machine allows no new cgroup')
   } finally {
     cleanup.run()
   }
+}
+
+function newGroup({ mib, milliCores }: Limits, cleanup: Cleanup): Cgroups {
+  const group = new Cgroups(cleanup)
+  group.limitMemory(mib * 2 ** 20)
+  if (milliCores === undefined) return group
+  group.limitCpu(milliCores)
+  group.preferCpu()
+  return group
 }
 
 export class Site {
@@ -44,13 +59,13 @@ export class Site {
   source!: ProcessCluster
   /** The first member's. */
   dnsPort = 0
-  readonly #mib: number
+  readonly #limits: Limits
   readonly #test: TestContext
   readonly #cleanup = new Cleanup()
   readonly #groups = new Map<Cgroups, string>()
 
-  private constructor(mib: number, test: TestContext) {
-    this.#mib = mib
+  private constructor(limits: Limits, test: TestContext) {
+    this.#limits = limits
     this.#test = test
     test.onTestFinished(async () => {
       await this.bed.cleanUp()
@@ -59,8 +74,8 @@ export class Site {
     })
   }
 
-  static async start(mib: number, electionMs: number, test: TestContext): Promise<Site> {
-    const site = new Site(mib, test)
+  static async start(limits: Limits, electionMs: number, test: TestContext): Promise<Site> {
+    const site = new Site(limits, test)
     site.dnsPort = await freePort()
     const dns = `--listen-dns-urls=dns://127.0.0.1:${site.dnsPort}`
     const args = ['--backup-to', site.backups, `--election-timeout=${electionMs}`]
@@ -135,8 +150,7 @@ export class Site {
   }
 
   #limited(name: string, command: Command): Command {
-    const group = new Cgroups(this.#cleanup)
-    group.limitMemory(this.#mib * 2 ** 20)
+    const group = newGroup(this.#limits, this.#cleanup)
     this.#groups.set(group, name)
     return group.around(command) as unknown as Command
   }
