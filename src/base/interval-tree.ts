@@ -61,6 +61,20 @@ export class IntervalTree<T> {
     collectFrom(this.#root, key, found)
   }
 
+  /** Returns the values of the intervals that share a key with [start, end), in order. */
+  overlapping(start: Key, end: Key | undefined): T[] {
+    const found: T[] = []
+    const visit = (node: Node<T> | undefined): void => {
+      if (node === undefined || !endsAfter(node.maxEnd, start)) return
+      visit(node.left)
+      if (!endsAfter(end, node.start)) return
+      if (endsAfter(node.end, start)) for (const value of node.values) found.push(value)
+      visit(node.right)
+    }
+    visit(this.#root)
+    return found
+  }
+
   /** Returns all values, in the order of their intervals. */
   values(): T[] {
     const found: T[] = []

@@ -32,10 +32,10 @@ export class SweptRange implements SweptKeys {
   readonly #deletedRanges: readonly KeyRange[]
   readonly #deletedKeys: ReadonlySet<Key>
 
-  /** Excludes the ranges and keys that the transaction had already deleted. */
+  /** Excludes the ranges and keys in `range` that the transaction had already deleted. */
   constructor(range: KeyRange, deletedRanges: readonly KeyRange[], deletedKeys: ReadonlySet<Key>) {
     this.range = range
-    this.#deletedRanges = deletedRanges.filter((gone) => rangesOverlap(gone, range))
+    this.#deletedRanges = deletedRanges
     this.#deletedKeys = deletedKeys
   }
 

@@ -7,7 +7,7 @@
 
 import { assert } from '../base/assert.ts'
 import type { KeyRange } from '../base/key-range.ts'
-import { rangeContains, rangeEnd, rangeStart } from '../base/key-range.ts'
+import { rangeEnd, rangeStart } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import type { Backend } from '../base/ports.ts'
 import type { Change } from './change.ts'
@@ -17,6 +17,7 @@ import { encodeDeletion, encodeFields, encodeTombstone } from './kv.ts'
 import { encodeRevisionParts } from './revision.ts'
 import { Sweep } from './sweep.ts'
 import { SweptList, SweptRange, type SweptKeys } from './swept-keys.ts'
+import { TouchedRanges } from './touched-ranges.ts'
 import type { TreeIndex } from './tree-index.ts'
 
 const NO_SWEEPS: readonly Sweep[] = []
@@ -27,8 +28,9 @@ export class WriteTransaction {
   readonly #index: TreeIndex
   readonly #backend: Backend
   readonly #onEnd: (revision: number, sweeps: readonly Sweep[]) => void
-  #sweeps: readonly Sweep[]
-  #sweptRanges: readonly KeyRange[]
+  #sweeps: Sweep[] | undefined
+  /** Created by the first deletion of a range. */
+  #touched: TouchedRanges | undefined
   #sweptCount: number
   #changes: Change[]
   #ended: boolean
@@ -43,15 +45,15 @@ export class WriteTransaction {
     this.#index = index
     this.#backend = backend
     this.#onEnd = onEnd
-    this.#sweeps = NO_SWEEPS
-    this.#sweptRanges = []
+    this.#sweeps = undefined
+    this.#touched = undefined
     this.#sweptCount = 0
     this.#changes = []
     this.#ended = false
   }
 
   get hasWritten(): boolean {
-    return this.#changes.length > 0 || this.#sweeps.length > 0
+    return this.#changes.length > 0 || this.#sweeps !== undefined
   }
 
   /** The revision for reads inside the transaction: its own, once it has written. */
@@ -96,28 +98,23 @@ export class WriteTransaction {
 
   /** False if this transaction has put a key in the range, or has called `sweepKeys`. */
   canSweep(range: KeyRange): boolean {
-    if (this.#sweptRanges.length < this.#sweeps.length) return false
+    if (this.#sweeps?.[0]?.keys instanceof SweptList) return false
     return this.putKeysIn(range).length === 0
   }
 
   /** Returns the keys in the range that this transaction has put, in key order. */
   putKeysIn(range: KeyRange): Key[] {
-    const puts = this.#changes.filter(
-      ({ type, key }) => type === 'put' && rangeContains(range, key),
-    )
-    return puts.map(({ key }) => key).sort()
+    return this.#changesIn(range).flatMap(({ type, key }) => (type === 'put' ? key : []))
   }
 
   /** Like `deleteRange`, but writes the records later. Returns undefined if no key was live. */
   sweep(range: KeyRange): Sweep | undefined {
     this.#checkOpen()
     assert(this.canSweep(range), 'a transaction does not sweep keys that it has put')
-    const gone = this.#changes.flatMap(({ key }) => (rangeContains(range, key) ? [key] : []))
+    const gone = new Set(this.#changesIn(range).map(({ key }) => key))
     const count = this.#index.sweep(range, this.revision, this.nextSub)
     if (count === 0) return undefined
-    const sweep = this.#addSweep(new SweptRange(range, this.#sweptRanges, new Set(gone)), count)
-    this.#sweptRanges = [...this.#sweptRanges, range]
-    return sweep
+    return this.#addSweep(new SweptRange(range, this.#ranges.addSwept(range), gone), count)
   }
 
   /** Like `sweep`, for a sorted list of live keys. It must be the transaction's first change. */
@@ -134,9 +131,17 @@ export class WriteTransaction {
     this.#checkOpen()
     this.#ended = true
     const revision = this.readRevision
-    this.#onEnd(revision, this.#sweeps)
-    if (this.#sweeps.length === 0) return { revision, changes: this.#changes }
+    this.#onEnd(revision, this.#sweeps ?? NO_SWEEPS)
+    if (this.#sweeps === undefined) return { revision, changes: this.#changes }
     return { revision, sweeps: this.#sweeps, changes: this.#changes }
+  }
+
+  get #ranges(): TouchedRanges {
+    return (this.#touched ??= new TouchedRanges())
+  }
+
+  #changesIn(range: KeyRange): Change[] {
+    return this.#ranges.changesIn(range, this.#changes)
   }
 
   #liveVersions(range: KeyRange): KeyVersion[] {
@@ -153,7 +158,8 @@ export class WriteTransaction {
       changesBefore: this.#changes.length,
     }
     const sweep = new Sweep(place, keys, count, this.#index)
-    this.#sweeps = [...this.#sweeps, sweep]
+    this.#sweeps ??= []
+    this.#sweeps.push(sweep)
     this.#sweptCount += count
     return sweep
   }

@@ -76,3 +76,26 @@ test('ten thousand ascending intervals need at most 20 levels, and can be delete
   for (let i = 1; i < 10_000; i += 2) tree.delete(keyOf(i), keyOf(i + 5), i)
   expect([tree.size, tree.height]).toEqual([0, 0])
 })
+
+test('finds the intervals that share a key with a range, in the order of their starts', () => {
+  fc.assert(
+    fc.property(
+      fc.array(anyInterval, { maxLength: 40, size: 'max' }),
+      anyInterval,
+      (all, range) => {
+        const tree = new IntervalTree<Interval>()
+        for (const one of all) tree.add(one.start, one.end, one)
+        const isBefore = (key: Key, end: Key | undefined): boolean => end === undefined || key < end
+        const expected = all.filter(
+          ({ start, end }) => isBefore(start, range.end) && isBefore(range.start, end),
+        )
+        const found = tree.overlapping(range.start, range.end)
+        expect(found.map(nameOf).toSorted()).toEqual(expected.map(nameOf).toSorted())
+        expect(found.map(({ start }) => start)).toEqual(
+          expected.map(({ start }) => start).toSorted(),
+        )
+      },
+    ),
+    { numRuns: 400 * TEST_FACTOR },
+  )
+})
