@@ -12,7 +12,7 @@ export class TouchedRanges {
   readonly #changes = new IntervalTree<Change>()
   readonly #swept = new IntervalTree<KeyRange>()
 
-  /** Returns the changes in the range, in key order. `all` may only have grown since the last call. */
+  /** Returns the changes in the range, in key order. `all` may only grow between calls. */
   changesIn(range: KeyRange, all: readonly Change[]): Change[] {
     for (const change of all.slice(this.#changes.size))
       this.#changes.add(change.key, `${change.key}\0` as Key, change)

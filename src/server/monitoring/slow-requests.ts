@@ -163,7 +163,7 @@ function shortName(name: string): string {
   return visibleName(name.slice(0, NAME_LENGTH_MAX))
 }
 
-/** The deepest message that a description uses: a transaction, its operation, and that one's range. */
+/** A description uses three levels of messages: a transaction, an operation, and its range. */
 const DESCRIBED_DEPTH = 3
 
 /** Reads deeper messages as empty, so that describing a large write does not slow it down more. */

@@ -1,8 +1,8 @@
 /**
  * Finds a key that one branch of a transaction would put twice, or both put and delete. It makes
- * one pass over the tree, in etcd's order: a list's deletions, its nested transactions, and then its
- * puts. A put must not touch a key that was seen before it. So a nested transaction may delete a key
- * that an earlier one has put, as in etcd.
+ * one pass over the tree, in etcd's order: a list's deletions, its nested transactions, and then
+ * its puts. A put must not touch a key that was seen before it. So a nested transaction may delete
+ * a key that an earlier one has put, as in etcd.
  */
 
 import type { Key } from '../../../base/key.ts'
