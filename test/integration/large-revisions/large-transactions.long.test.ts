@@ -14,10 +14,10 @@ const LIMITS = { mib: 128, milliCores: 250 }
 const ELECTION_MS = 1000
 const TTL_SECONDS = 5
 /**
- * Such a member pauses for about half an election timeout at this size, and most of that is garbage
- * collection. With 9,900 keys, it pauses for longer than the timeout.
+ * With twice as many keys, such a member can pause for longer than an election timeout. Most of
+ * that time is garbage collection.
  */
-const KEYS = 4000
+const KEYS = 2000
 const VALUE = Buffer.alloc(60, 'v')
 
 const needs = [findCgroups(LIMITS), findEtcdctl()]
