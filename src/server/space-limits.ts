@@ -14,7 +14,7 @@ import type { KeyMemory } from '../memory/key-memory.ts'
 import type { SlicedReads } from './reads/sliced-reads.ts'
 import type { QuotaTable } from './services/usage/quota-table.ts'
 import type { SpaceLimit } from './upkeep/space-rule.ts'
-import type { SpacePorts } from './upkeep/space-schedule.ts'
+import { STEP, type SpacePorts } from './upkeep/space-schedule.ts'
 
 interface Parts {
   readonly applier: { readonly store: Store; readonly stamps: RevisionStamps }
@@ -29,11 +29,10 @@ interface Parts {
 }
 
 const ALL: KeyRange = { type: 'all' }
-/**
- * History beyond this share of the limit for keys only borrows its memory. It gives that back when
- * memory is tight, or when a large deletion might be refused.
- */
-const OWN_MEMORY_SHARE = 1 / 3
+/** History takes more than this share of a limit only for readers that may be away. */
+const HISTORY_SHARE = 1 / 3
+/** A backup or a standby may be away for this long, which covers a weekend. */
+const AWAY_MS = 3 * 24 * 3_600_000
 
 export function spacePorts(parts: Parts): SpacePorts {
   const { applier, reads, clock, wallMs } = parts
@@ -63,7 +62,7 @@ function revisionAt({ store, stamps }: Parts['applier'], timeMs: number): number
 }
 
 function limitsOf(parts: Parts): SpaceLimit[] {
-  const { state, quotas, quotaBackendBytes: limitBytes } = parts
+  const { state, quotas, keyMemory, accounts, quotaBackendBytes: limitBytes } = parts
   const liveBytes = ({ recordBytes }: LiveSize): number => recordBytes
   const folders = quotas.all.map(({ prefix, limits, count }) => ({
     name: `folder ${prefix}`,
@@ -73,10 +72,6 @@ function limitsOf(parts: Parts): SpaceLimit[] {
     liveBytes,
   }))
   const quota = { name: 'quota', range: ALL, limitBytes, usedBytes: state.bytesInUse, liveBytes }
-  return [quota, ...keyLimitsOf(parts), ...folders]
-}
-
-function keyLimitsOf({ keyMemory, accounts }: Parts): SpaceLimit[] {
   const keys = {
     name: 'keys',
     range: ALL,
@@ -84,6 +79,18 @@ function keyLimitsOf({ keyMemory, accounts }: Parts): SpaceLimit[] {
     usedBytes: keyMemory.bytes,
     liveBytes: ({ heapBytes }: LiveSize) => keyMemory.liveBytes(heapBytes),
   }
-  if (!accounts.governor.isTight && keyMemory.canDeleteAll) return [keys]
-  return [keys, { ...keys, name: 'borrowed memory', historyShareMax: OWN_MEMORY_SHARE }]
+  const needsMemory = accounts.governor.isTight || !keyMemory.canDeleteAll
+  const capped = isStepOld(parts) ? [quota, keys] : needsMemory ? [keys] : []
+  return [quota, keys, ...capped.map(withHistoryShare), ...folders]
+}
+
+function withHistoryShare(limit: SpaceLimit): SpaceLimit {
+  return { ...limit, name: `history's share of the ${limit.name}`, historyShareMax: HISTORY_SHARE }
+}
+
+/** Whether even the largest step would drop only revisions that no reader can still need. */
+function isStepOld({ applier: { store, stamps }, wallMs }: Parts): boolean {
+  const first = Math.max(1, store.compactedRevision)
+  const last = first + Math.ceil(STEP.max * (store.currentRevision - first))
+  return (stamps.get(last)?.timeMs ?? Infinity) <= wallMs() - AWAY_MS
 }

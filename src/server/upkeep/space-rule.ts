@@ -1,8 +1,8 @@
 /**
  * Says how much history a limit allows: all the room that the live keys leave below a mark.
  *
- * Nothing is dropped while there is room, so a backup or a standby that is away keeps its place for
- * as long as it can, and no member has to know where any reader is.
+ * Recent history is never dropped while there is room, so a backup or a standby that is away keeps
+ * its place, and no member has to know where any reader is.
  */
 
 import type { KeyRange } from '../../base/key-range.ts'

@@ -38,7 +38,7 @@ type Finding =
     }
 
 /** A step drops these shares of the revisions. Each walks the whole index, so none is tiny. */
-const STEP = { min: 1 / 32, max: 1 / 4 }
+export const STEP = { min: 1 / 32, max: 1 / 4 }
 const CHECK_MS = 5000
 /** A measurement, finished or not, is out of date once the room has changed by this share. */
 const ROOM_CHANGE = 1 / 8

@@ -149,6 +149,21 @@ describe.concurrent('a member', () => {
     expect(state.bytesInUse).toBeGreaterThan(2_050_000)
   })
 
+  test('keeps only a third of the quota for history that is older than three days', async (context) => {
+    let wallMs = 1e12
+    const fields = { quotaBackendBytes: 3e6, wallMs: () => wallMs }
+    const member = await start(fields, context.onTestFinished)
+    const { put, state, store } = member
+    const { limits } = spacePorts({ ...member, ...fields })
+    const isCapped = (): boolean => limits().some((limit) => 'historyShareMax' in limit)
+    for (let i = 0; i < 200; i++) await put('key', 'x'.repeat(10_000))
+    wallMs += 71 * 3_600_000
+    expect([isCapped(), store.compactedRevision]).toEqual([false, -1])
+    wallMs += 2 * 3_600_000
+    await until('the old history is gone', () => state.bytesInUse <= 1_011_000)
+    expect(state.bytesInUse).toBeGreaterThan(850_000)
+  })
+
   test('compacts right after a start, but not the five minutes before it', async (context) => {
     let wallMs = 1e12
     const shared = { disks: new Disks(), wallMs: () => wallMs, ageClock: new ManualClock() }
