@@ -28,6 +28,11 @@ export interface MergedStep extends SourceStep {
 const WAITING_BYTES_MAX = 8 * 1024 * 1024
 /** The memory that a change takes besides its key and value. */
 const CHANGE_BYTES = 100
+/**
+ * Revisions are merged only up to this size, which is safely below etcd's default limit. A step
+ * that the target refuses is split without regard to its revisions.
+ */
+const MERGED_BYTES_MAX = 1024 * 1024
 
 interface OpenStep extends Omit<MergedStep, 'changes'> {
   readonly changes: Map<Key, TargetChange>
@@ -69,10 +74,12 @@ export class Backlog {
   #merge({ changes, revision, isPartial }: SourceStep): void {
     const bytes = changes.reduce((sum, change) => sum + changeBytes(change), 0)
     const last = this.#steps.at(-1)
+    const size = {
+      keys: (last?.changes.size ?? 0) + changes.length,
+      bytes: (last?.bytes ?? 0) + bytes,
+    }
     const joins =
-      last !== undefined &&
-      (changes.length === 0 ||
-        this.#limits.holds({ keys: last.changes.size + changes.length, bytes: last.bytes + bytes }))
+      changes.length === 0 || (size.bytes <= MERGED_BYTES_MAX && this.#limits.holds(size))
     const earlier = joins ? this.#steps.pop() : undefined
     const merged = earlier?.changes ?? new Map<Key, TargetChange>()
     for (const change of changes) merged.set(change.key, change)
@@ -80,7 +87,7 @@ export class Backlog {
     if (changes.length > 0) this.#changedAt = revision
     this.#steps.push({
       changes: merged,
-      bytes: (earlier?.bytes ?? 0) + bytes,
+      bytes: joins ? size.bytes : bytes,
       revision: this.#revision,
       changedAt: this.#changedAt,
       isPartial,

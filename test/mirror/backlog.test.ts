@@ -40,3 +40,16 @@ test('a step ends before a revision that its transaction could hold only in part
     expect([changes.length, changedAt]).toEqual([6001, last])
   }
 })
+
+test('merged revisions fit the default limit of a target that reports none', async () => {
+  const backlog = new Backlog(new TxnLimits())
+  const value = Buffer.alloc(400_000)
+  await backlog.add(
+    [1, 2, 3].map((revision) => ({
+      changes: [{ key: `${revision}` as Key, value }],
+      revision,
+      isPartial: false,
+    })),
+  )
+  expect((await backlog.take()).changedAt).toBe(2)
+})
