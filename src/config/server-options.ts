@@ -45,6 +45,8 @@ export interface MemberOptions extends ServerSettings {
   readonly peerLocalAddress?: string | undefined
   /** Defaults to the limits in `mvcc/watch-limits`, within the memory budget. */
   readonly watchLimits?: WatchLimits
+  /** The container's CPU limit. Defaults to none. */
+  readonly cores?: number
   /** Overrides MANY_KEYS in `apply/many-keys`. */
   readonly manyKeys?: number
   /** The size at which watch responses are fragmented. Defaults to the request size limit. */

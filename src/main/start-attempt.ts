@@ -26,6 +26,7 @@ import {
   restoredHashOf,
   type FoundingWitness,
 } from '../server/bootstrap/founding-witness.ts'
+import { containerCores } from '../memory/container-limit.ts'
 import { historyCheck, STRANGER_REFUSED } from '../server/bootstrap/lost-history.ts'
 import { FOREIGN_FOUNDERS, identityBySettings } from '../server/bootstrap/origin.ts'
 import { PeerGateway } from '../server/cluster/peer-gateway.ts'
@@ -357,6 +358,7 @@ export class StartAttempt {
       clock,
       ageClock,
       heap,
+      cores: containerCores(),
       governor: this.#events.governor,
       mayRest: ownsProcess,
       // An embedded member has no peer port.

@@ -1,5 +1,5 @@
 /**
- * Finds the memory limit of this process in Linux's control groups. `process.constrainedMemory`
+ * Finds the limits of this process in Linux's control groups. `process.constrainedMemory`
  * reads only the process's own group, and also reports soft limits and `ulimit -d`.
  */
 
@@ -35,6 +35,18 @@ export function containerLimitBytes(read = readOrEmpty): number {
     INHERITED.exec(read(posix.join(folder, 'memory.stat')))?.[1],
   ])
   return Math.min(...found.map((text) => Number(text) || Infinity))
+}
+
+/** Returns the lowest CPU limit of the process's group and those above it, or Infinity. */
+export function containerCores(read = readOrEmpty): number {
+  const found = groupFolders('cpu', read).map((folder) => {
+    const text = (file: string): string => read(posix.join(folder, file))
+    // Version 2 has both numbers in one file. No limit is "max" there, and -1 in version 1.
+    const both = text('cpu.max') || `${text('cpu.cfs_quota_us')} ${text('cpu.cfs_period_us')}`
+    const [quota = 0, period = 0] = both.split(/\s+/).map(Number)
+    return quota > 0 && period > 0 ? quota / period : Infinity
+  })
+  return Math.min(...found)
 }
 
 /**

@@ -11,8 +11,10 @@ import {
   type RequestOpInput,
 } from '../codec/generated/etcdserverpb.ts'
 import { decodeKeyValue } from '../codec/generated/mvccpb.ts'
+import { remoteCheck } from '../revert/schema-check.ts'
 import { isTooLarge, TxnLimits } from '../revert/txn-limits.ts'
 import { treeOf } from '../revert/txn-tree.ts'
+import { ValueScreen } from '../revert/value-screen.ts'
 import { changeBytes, type TargetChange } from './differences.ts'
 import {
   decodeProgress,
@@ -40,8 +42,13 @@ export class TargetWriter {
   #progress: ImportProgress
   #modRevision: number
 
-  private constructor(session: SessionParts, progress: ImportProgress, modRevision: number) {
-    this.limits = new TxnLimits({ maxTxnOps: session.maxTxnOps })
+  private constructor(
+    session: SessionParts,
+    limits: TxnLimits,
+    progress: ImportProgress,
+    modRevision: number,
+  ) {
+    this.limits = limits
     this.#session = session
     this.#key = positionKeyOf(progress.sections)
     this.#progress = progress
@@ -50,12 +57,14 @@ export class TargetWriter {
 
   /** Takes over from the current writer, unless it has cut over in the meantime. */
   static async take(session: SessionParts, progress: ImportProgress): Promise<TargetWriter> {
+    const reported = await new ValueScreen(remoteCheck(session.to)).txnLimits()
+    const limits = new TxnLimits({ ...reported, maxTxnOps: session.maxTxnOps })
     for (;;) {
       const { kvs } = await session.to.kv.range({ key: positionKeyOf(progress.sections) })
       const before = kvs[0] && decodeKeyValue(kvs[0])
       if (before && decodeProgress(before.value)?.isOver === true)
         throw new PositionKeyChangedError(TAKEN)
-      const writer = new TargetWriter(session, progress, before?.modRevision ?? 0)
+      const writer = new TargetWriter(session, limits, progress, before?.modRevision ?? 0)
       try {
         await writer.write([], progress.position)
         return writer

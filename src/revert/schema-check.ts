@@ -4,6 +4,7 @@ import { endOfPrefix } from '../base/key-range.ts'
 import { keyToBytes, type Key } from '../base/key.ts'
 import { overlapsFolder, SCHEMA_PREFIX } from '../base/schema-keys.ts'
 import {
+  decodeCheckResponse,
   SettingsService,
   type CheckedValue,
   type PatternSchema,
@@ -23,7 +24,7 @@ export function remoteCheck(client: EtcdClient, only?: Key): CheckPort {
       return await client.service(SettingsService).check({ values, pattern })
     } catch (error) {
       if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
-      return { problems: [], warnings: [], hasSchemas: false, maxRequestBytes: 0, rooms: [] }
+      return decodeCheckResponse(new Uint8Array())
     }
   }
 }

@@ -13,10 +13,15 @@ export interface TxnSize {
   readonly bytes: number
 }
 
-/** The server's flags, as far as they are known. */
-export interface KnownLimits {
+export interface ReportedLimits {
+  readonly maxRequestBytes: number
+  /** A member with a CPU limit asks for fewer keys, because more would pause it for too long. */
+  readonly maxKeys: number
+}
+
+/** The server's limits, as far as they are known. */
+export interface KnownLimits extends Partial<ReportedLimits> {
   readonly maxTxnOps?: number
-  readonly maxRequestBytes?: number | undefined
 }
 
 /**
@@ -35,10 +40,11 @@ export class TxnLimits {
   #ops: number
   #max: TxnSize
 
-  constructor({ maxTxnOps = DEFAULT_TXN_OPS, maxRequestBytes = Infinity }: KnownLimits = {}) {
+  constructor(known: KnownLimits = {}) {
+    const { maxTxnOps = DEFAULT_TXN_OPS, maxRequestBytes = Infinity, maxKeys = Infinity } = known
     this.#ops = maxTxnOps
     this.#max = {
-      keys: Math.min(SIZE_MAX.keys, capacityOf(maxTxnOps)),
+      keys: Math.min(SIZE_MAX.keys, maxKeys, capacityOf(maxTxnOps)),
       bytes: Math.min(SIZE_MAX.bytes, maxRequestBytes),
     }
   }

@@ -7,6 +7,7 @@ import type { CheckedValue, CheckResponse, QuotaRoom } from '../codec/generated/
 import { isRefusal } from '../client/errors/refusals.ts'
 import { isWritten, type Difference } from './differences.ts'
 import { exceeds } from './guarded-change.ts'
+import type { ReportedLimits } from './txn-limits.ts'
 
 export type CheckPort = (values: readonly CheckedValue[]) => Promise<CheckResponse>
 
@@ -31,9 +32,10 @@ export class ValueScreen {
     return (await this.#limits()).rooms
   }
 
-  /** Returns the server's --max-request-bytes. etcd does not report it. */
-  async maxRequestBytes(): Promise<number | undefined> {
-    return (await this.#limits()).maxRequestBytes || undefined
+  /** Returns the limits of one transaction that the server reports. etcd reports none. */
+  async txnLimits(): Promise<ReportedLimits> {
+    const { maxRequestBytes, maxTxnKeys } = await this.#limits()
+    return { maxRequestBytes: maxRequestBytes || Infinity, maxKeys: maxTxnKeys || Infinity }
   }
 
   /** Screens the guarded writes of these differences. */

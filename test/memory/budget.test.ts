@@ -1,7 +1,11 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseCommandLine } from '../../src/config/config.ts'
-import { containerLimitBytes, socketCounter } from '../../src/memory/container-limit.ts'
+import {
+  containerCores,
+  containerLimitBytes,
+  socketCounter,
+} from '../../src/memory/container-limit.ts'
 import { parseMemoryBudget } from '../../src/config/flag-values.ts'
 import { memoryBudgetOf, PROGRAM_BYTES, writeBufferFor } from '../../src/memory/budget.ts'
 
@@ -104,6 +108,18 @@ test.each([
   const read = (path: string): string =>
     path === '/proc/self/cgroup' ? groups : (files[path.replace('/sys/fs/cgroup/', '')] ?? '')
   expect(containerLimitBytes(read)).toBe(bytes)
+})
+
+test.for<readonly [string, Record<string, string>, number]>([
+  ['0::/pod/c1', { 'pod/c1/cpu.max': '25000 100000\n' }, 0.25],
+  ['0::/pod/c1', { 'pod/c1/cpu.max': 'max 100000\n', 'pod/cpu.max': '200000 100000\n' }, 2],
+  ['3:cpu,cpuacct:/', { 'cpu/cpu.cfs_quota_us': '500\n', 'cpu/cpu.cfs_period_us': '1000\n' }, 0.5],
+  ['3:cpu:/', { 'cpu/cpu.cfs_quota_us': '-1\n', 'cpu/cpu.cfs_period_us': '1000\n' }, Infinity],
+  ['', {}, Infinity],
+])('a process in the group %j with the files %j has %s cores', ([groups, files, cores]) => {
+  const read = (path: string): string =>
+    path === '/proc/self/cgroup' ? groups : (files[path.replace('/sys/fs/cgroup/', '')] ?? '')
+  expect(containerCores(read)).toBe(cores)
 })
 
 test.each([

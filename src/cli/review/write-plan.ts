@@ -69,7 +69,7 @@ export async function planWrite(
   const base = header?.revision ?? 0
   const screen = new ValueScreen(withWarnings(remoteCheck(client)))
   const forecast = new RoomForecast(await screen.rooms())
-  const limits = new TxnLimits({ maxRequestBytes: await screen.maxRequestBytes() })
+  const limits = new TxnLimits(await screen.txnLimits())
   const refused = new Tally()
   const problems: string[] = []
   const differing = new KeySelection(keyCount)

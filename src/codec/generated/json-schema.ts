@@ -498,6 +498,7 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [3, 'has_schemas', 'bool'],
     [4, 'max_request_bytes', 'int64'],
     [5, 'rooms', 'settingspb.QuotaRoom', 'repeated'],
+    [6, 'max_txn_keys', 'int64'],
   ],
   'settingspb.QuotaRoom': [
     [1, 'key', 'bytes'],

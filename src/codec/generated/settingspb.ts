@@ -177,6 +177,7 @@ export interface CheckResponse {
   readonly hasSchemas: boolean
   readonly maxRequestBytes: number
   readonly rooms: readonly QuotaRoom[]
+  readonly maxTxnKeys: number
 }
 
 export interface CheckResponseInput {
@@ -185,6 +186,7 @@ export interface CheckResponseInput {
   hasSchemas?: boolean | undefined
   maxRequestBytes?: number | undefined
   rooms?: readonly QuotaRoomInput[] | undefined
+  maxTxnKeys?: number | undefined
 }
 
 export function readCheckResponse(reader: Reader): CheckResponse {
@@ -193,6 +195,7 @@ export function readCheckResponse(reader: Reader): CheckResponse {
   let hasSchemas = false
   let maxRequestBytes = 0
   let rooms: QuotaRoom[] = []
+  let maxTxnKeys = 0
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -214,15 +217,18 @@ export function readCheckResponse(reader: Reader): CheckResponse {
         reader.leave(outer)
         break
       }
+      case 0x30:
+        maxTxnKeys = reader.int64()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { problems, warnings, hasSchemas, maxRequestBytes, rooms }
+  return { problems, warnings, hasSchemas, maxRequestBytes, rooms, maxTxnKeys }
 }
 
 export function sizeOfCheckResponse(message: CheckResponseInput): number {
-  const { problems, warnings, hasSchemas, maxRequestBytes, rooms } = message
+  const { problems, warnings, hasSchemas, maxRequestBytes, rooms, maxTxnKeys } = message
   let size = 0
   if (problems !== undefined) {
     for (const value of problems) size += 1 + sizeOfString(value)
@@ -239,6 +245,9 @@ export function sizeOfCheckResponse(message: CheckResponseInput): number {
   if (rooms !== undefined) {
     for (const value of rooms) size += 1 + sizeOfDelimited(sizeOfQuotaRoom(value))
   }
+  if (maxTxnKeys !== undefined && maxTxnKeys !== 0) {
+    size += 1 + sizeOfInt(maxTxnKeys)
+  }
   return size
 }
 
@@ -247,8 +256,12 @@ export function writeCheckResponse(
   end: number,
   message: CheckResponseInput,
 ): number {
-  const { problems, warnings, hasSchemas, maxRequestBytes, rooms } = message
+  const { problems, warnings, hasSchemas, maxRequestBytes, rooms, maxTxnKeys } = message
   let pos = end
+  if (maxTxnKeys !== undefined && maxTxnKeys !== 0) {
+    pos = writeInt(buffer, pos, maxTxnKeys)
+    buffer[--pos] = 0x30
+  }
   if (rooms !== undefined) {
     for (let i = rooms.length - 1; i >= 0; i--) {
       const value = rooms[i]!

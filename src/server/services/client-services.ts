@@ -132,6 +132,7 @@ export class ClientServices {
       readIndex,
       reads,
       maxRequestBytes,
+      cores: options.cores ?? Infinity,
     })
     this.usage = new UsageService({
       applier,

@@ -4,6 +4,8 @@ import { expect, test, type TestContext } from 'vitest'
 import { guardedTree } from '../../../bench/requests/guarded-tree.ts'
 import { EtcdClient } from '../../../src/client/etcd-client.ts'
 import { optionsOfAddress } from '../../../src/client/library/address-options.ts'
+import { remoteCheck } from '../../../src/revert/schema-check.ts'
+import { ValueScreen } from '../../../src/revert/value-screen.ts'
 import type { ClusterMember } from '../../support/processes/cluster-member.ts'
 import { findEtcdctl, isMissing, suiteName } from '../../support/programs/programs.ts'
 import { keptLease } from './kept-lease.ts'
@@ -13,11 +15,6 @@ const LIMITS = { mib: 128, milliCores: 250 }
 /** The default of --election-timeout. */
 const ELECTION_MS = 1000
 const TTL_SECONDS = 5
-/**
- * With twice as many keys, such a member can pause for longer than an election timeout. Most of
- * that time is garbage collection.
- */
-const KEYS = 2000
 const VALUE = Buffer.alloc(60, 'v')
 
 const needs = [findCgroups(LIMITS), findEtcdctl()]
@@ -42,12 +39,14 @@ test(
   },
 )
 
-/** Creates the keys, changes them twice and deletes them, through one member and without a rest. */
+/** Creates as many keys as the member allows at once, changes them twice, and deletes them. */
 async function writeCycle(site: Site, member: ClusterMember, context: TestContext): Promise<void> {
   const options = optionsOfAddress({ endpoints: member.clientUrl, tls: site.tlsOptions })
   const client = new EtcdClient({ ...options, callTimeoutMs: WAIT_MS })
   context.onTestFinished(() => client.close())
-  const keys = Array.from({ length: KEYS }, (_, i) => `/settings/service/${i}`)
+  const { maxKeys } = await new ValueScreen(remoteCheck(client)).txnLimits()
+  expect(maxKeys).toBe(2000)
+  const keys = Array.from({ length: maxKeys }, (_, i) => `/settings/service/${i}`)
   let guard = 0
   for (const value of [VALUE, VALUE, VALUE, undefined]) {
     const { revision } = await member.status()

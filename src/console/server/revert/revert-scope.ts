@@ -69,8 +69,8 @@ export function screenOf({ settings }: RevertPorts, call: ClientCall): ValueScre
 }
 
 export async function limitsOf(screen: ValueScreen): Promise<TxnLimits> {
-  const maxRequestBytes = Math.min(WRITE_BYTES, (await screen.maxRequestBytes()) ?? Infinity)
-  return new TxnLimits({ maxRequestBytes })
+  const { maxRequestBytes, maxKeys } = await screen.txnLimits()
+  return new TxnLimits({ maxRequestBytes: Math.min(WRITE_BYTES, maxRequestBytes), maxKeys })
 }
 
 /** Keeps one forbidden key from failing the whole transaction. The applier has the last word. */

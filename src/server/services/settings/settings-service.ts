@@ -38,11 +38,18 @@ export interface SettingsParts {
   readonly readIndex: ReadIndex
   readonly reads: SlicedReads
   readonly maxRequestBytes: number
+  /** The member's CPU limit, or Infinity. */
+  readonly cores: number
 }
 
 const { UNREACHABLE, BEHIND } = pb.MissingMember_Reason
 /** Each value is compared with every pattern, in one turn. */
 const VALUES_MAX = 2000
+/**
+ * A member applies a transaction in one pause. This many guarded changes pause a full core for
+ * about half an election timeout, even in 128 MiB, where garbage collection takes most of the time.
+ */
+const TXN_KEYS_PER_CORE = 8000
 /** A page ends with the schema that exceeds this. */
 const PAGE_BYTES = 256 * 1024
 /** A last round may add 2 seconds, and a client's usual timeout is 5. */
@@ -90,7 +97,7 @@ export class SettingsService {
     caller: Caller,
     pattern?: Key,
   ): Promise<pb.CheckResponse> {
-    const { access, schemas, schemaGuard, maxRequestBytes } = this.#parts
+    const { access, schemas, schemaGuard, maxRequestBytes, cores } = this.#parts
     for (const { key } of values) {
       const value = { key, rangeEnd: EMPTY_KEY, prevKv: false }
       const mayWrite =
@@ -99,7 +106,8 @@ export class SettingsService {
     }
     const result = await schemaGuard.check(values, caller, pattern)
     const rooms = values.length === 0 ? this.#rooms(caller) : []
-    return { ...result, hasSchemas: schemas.all.length > 0, maxRequestBytes, rooms }
+    const maxTxnKeys = cores === Infinity ? 0 : Math.ceil(TXN_KEYS_PER_CORE * cores)
+    return { ...result, hasSchemas: schemas.all.length > 0, maxRequestBytes, maxTxnKeys, rooms }
   }
 
   /** Like `du`, this reveals a folder only to a caller who may read all of it. */
