@@ -63,6 +63,11 @@ export class TxnLimits {
     return keys <= 1 || (keys <= this.#max.keys && bytes <= this.#max.bytes)
   }
 
+  /** Like `holds`, but also false beyond etcd's default size, because etcd reports no limit. */
+  surelyHolds(size: TxnSize): boolean {
+    return this.holds(size) && (size.keys <= 1 || size.bytes <= DEFAULT_REQUEST_BYTES)
+  }
+
   /** Returns as many of the first items as one transaction holds, and their size. */
   firstPart<Item>(
     items: readonly Item[],

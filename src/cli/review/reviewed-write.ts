@@ -40,7 +40,7 @@ export interface Wording {
   readonly doing: string
   readonly done: string
   /** Returns the command that goes back to a revision. */
-  readonly undo: (revision: number) => string
+  readonly undo: (revision: number, inParts: boolean) => string
   /** Says how to continue after an interruption. */
   readonly finish: string
   readonly explain: (error: unknown) => unknown
@@ -86,11 +86,12 @@ export async function askToWrite(
 /** Names the size and the limit of a write that does not fit in one transaction. */
 function excessOf({ size, limits }: WritePlan): string | undefined {
   if (limits.holds(size)) return undefined
+  const { keys, bytes } = limits.max
   const [has, most] =
-    size.keys > limits.max.keys
-      ? [keysText(size.keys), grouped(limits.max.keys)]
-      : [binarySizeText(size.bytes), binarySizeText(limits.max.bytes)]
-  return `has ${has}, but one transaction holds at most ${most}`
+    size.keys > keys
+      ? [keysText(size.keys), grouped(keys)]
+      : [binarySizeText(size.bytes), binarySizeText(bytes)]
+  return `has ${has === most ? `over ${has}` : has}, but one transaction holds at most ${most}`
 }
 
 function partsAdvice(problem: string): string {
@@ -103,7 +104,7 @@ export async function writeAgreed(
   plan: AgreedPlan,
   wording: Wording,
 ): Promise<WriteResult> {
-  const { base, total, refused, limits, inParts } = plan
+  const { base, total, refused, size, undoSize, limits, inParts } = plan
   if (total === 0) return { code: 0, revision: base, undo: [] }
   const stop = new AbortController()
   const keys = new RemoteKeys(client, stop.signal, () => warn(MEMORY_STOP_NOTE))
@@ -111,7 +112,11 @@ export async function writeAgreed(
   const tally = new Tally()
   const screen = new ValueScreen(remoteCheck(client))
   const writable = refused.skipped === 0 ? pages : withoutRefused(pages, screen, tally)
-  const undo = `To undo this: ${wording.undo(start)}`
+  const undoLine = wording.undo(start, inParts || !limits.surelyHolds(undoSize))
+  const undo = `To undo this: ${undoLine}`
+  const mayTakeParts = inParts && !limits.surelyHolds(size)
+  // A command that is killed between two parts can no longer print its undo.
+  if (mayTakeParts) print([`If this stops halfway, undo it with: ${undoLine}`])
   let hasLostResponse = false
   try {
     await withInterruption((interrupted) => {
@@ -120,7 +125,7 @@ export async function writeAgreed(
         const onOutcome = (key: Key, outcome: RevertOutcome): void => {
           tally.add(key, outcome)
           if (outcome === 'reverted') goal.onWritten?.(key)
-          if (outcome !== 'leased') progress.add(wording.doing, 1, total, 'keys')
+          if (mayTakeParts && outcome !== 'leased') progress.add(wording.doing, 1, total, 'keys')
         }
         const onDoubt = (): void => void (hasLostResponse = true)
         return revert(writable, keys, { onOutcome, onDoubt }, { limits, inParts, screen })
@@ -177,7 +182,9 @@ function stopText(
   { written }: Tally,
   isInDoubt: boolean,
 ): string {
-  if (isInDoubt && !inParts) return 'the write has taken effect either as a whole or not at all'
+  if (isInDoubt && !inParts)
+    return 'the outcome is unknown, but either all keys are written or none'
+  if (!isInDoubt && written === 0) return 'nothing was changed'
   const count = `${isInDoubt ? 'at least ' : ''}${grouped(written)}`
   return `stopped after ${doing} ${count} of ${keysText(total)}`
 }

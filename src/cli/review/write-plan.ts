@@ -51,6 +51,8 @@ export interface WritePlan extends Preview {
   readonly problems: readonly string[]
   /** The size of the other changes. */
   readonly size: TxnSize
+  /** The size of the write that would take those changes back. */
+  readonly undoSize: TxnSize
   readonly limits: TxnLimits
   readonly needs: readonly RoomNeed[]
   /** The keys that differ, if they are few. */
@@ -74,7 +76,7 @@ export async function planWrite(
   const problems: string[] = []
   const differing = new KeySelection(keyCount)
   const changed = new KeySelection(keyCount)
-  let size = NO_SIZE
+  let [size, undoSize] = [NO_SIZE, NO_SIZE]
   if (typeof goal.state === 'number') await keys.selectChanged(changed, range, goal.state)
   else changed.drop()
   const read = stateReader(keys, range, changed.keys)
@@ -84,7 +86,10 @@ export async function planWrite(
       const refusals = await screen.refusalsOf(page)
       const accepted = page.filter((one) => isWritten(one) && !refusals.has(one.key))
       forecast.add(accepted)
-      for (const { key, past } of accepted) size = grown(size, bytesOf({ key, value: past?.value }))
+      for (const { key, past, now } of accepted) {
+        size = grown(size, bytesOf({ key, value: past?.value }))
+        undoSize = grown(undoSize, bytesOf({ key, value: now?.value }))
+      }
       for (const [key, refusal] of refusals) {
         refused.add(key, refusal.outcome)
         if ('problem' in refusal && problems.length < PROBLEMS_MAX) problems.push(refusal.problem)
@@ -105,7 +110,8 @@ export async function planWrite(
   })
   const total = size.keys + refused.skipped
   const needs = forecast.finish()
-  return { ...preview, base, keyCount, total, refused, problems, size, limits, needs, differing }
+  const sizes = { size, undoSize, limits }
+  return { ...preview, ...sizes, base, keyCount, total, refused, problems, needs, differing }
 }
 
 /** Returns a function that reads a state of the range, or only of its `selected` keys. */

@@ -103,6 +103,15 @@ function writesAsOneState(): void {
     await ok(`diff /${name}/ - --format json`, file)
   })
 
+  test('the undo of a small apply works, even if it needs parts itself', async () => {
+    const large = many('v'.repeat(10_000), 100)
+    await ok(apply('/shrunk/', '--in-parts'), large)
+    const printed = await ok(apply('/shrunk/', '--prune --force'), '{"a": 1}')
+    const [, undo] = /To undo this: quorate (.*--rev \d+(?: --in-parts)?)/.exec(printed)!
+    await ok(`${undo} --yes`)
+    await ok('diff /shrunk/ - --format json', large)
+  })
+
   test('apply removes a key that a large write of 0.12.0 has left, and no revert restores it', async () => {
     await ok('put /left/a.quorate-writing-04d2 -')
     await ok('put /left/a 1')

@@ -61,7 +61,7 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
     const { code } = await writeAgreed(invocation, goal, agreed, {
       doing: 'reverting',
       done: 'Reverted',
-      undo: (revision) => commandLine(invocation, agreed, revision),
+      undo: (revision, inParts) => commandLine(invocation, { inParts }, revision),
       finish: commandLine(invocation, agreed, past.revision, flags.from, flags.message),
       explain: (error) => explained(error, flags),
     })

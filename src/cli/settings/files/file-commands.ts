@@ -118,12 +118,13 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
 
 function write(invocation: FileInvocation, goal: Goal, agreed: AgreedPlan): Promise<WriteResult> {
   const folder = folderOf(invocation.args[0])
-  const parts = agreed.inParts ? ['--in-parts'] : []
   return writeAgreed(invocation, goal, agreed, {
     doing: 'writing',
     done: 'Wrote',
-    undo: (revision) =>
-      revertLine(invocation, folder, ['--prefix', '--rev', String(revision), ...parts]),
+    undo: (revision, inParts) => {
+      const parts = inParts ? ['--in-parts'] : []
+      return revertLine(invocation, folder, ['--prefix', '--rev', String(revision), ...parts])
+    },
     finish: 'run this command again',
     explain: (error) => error,
   })

@@ -314,7 +314,7 @@ test('says that a write is whole or absent if it cannot learn which', async () =
     throw new CallError(STATUS.UNAVAILABLE, 'the connection was lost')
   })
   const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past} --yes`)
-  expect(output).toMatch(/To undo this: .*\nTo finish: .*\n.* as a whole or not at all: no access/)
+  expect(output).toMatch(/To undo this: .*\nTo finish: .*\n.* unknown, .* or none: no access/)
   expect(code).toBe(1)
 })
 
@@ -343,6 +343,14 @@ test('says how far it got when it is interrupted between parts, and a repeat fin
   expect((await scene.run(`${line} --yes`)).output).toContain('Reverted 2,000 keys.')
 })
 
+test('prints its undo before the first part, in case it is killed', async () => {
+  const scene = await newScene()
+  const past = await scene.deletedFolder(12_000)
+  const { output } = await scene.run(`revert /f/ --prefix --rev ${past} --in-parts --yes`)
+  const undo = `quorate revert /f/ --prefix --rev ${past + 1} --in-parts`
+  expect(output).toMatch(new RegExp(`halfway, undo it with: ${undo} .*\nReverted 12,000 keys`))
+})
+
 test('repeats the timeline and the TLS flags in the command that finishes it', async () => {
   const scene = await newScene({})
   const backups = await temporaryDirectory()
@@ -361,7 +369,7 @@ test('stops with one sentence when the past is compacted during the prompt', asy
   const past = await scene.deletedFolder(3)
   onPrompt(() => scene.client.ok('KV.Compact', { revision: past + 1 }).then(() => 'y\n'))
   const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past}`)
-  expect(output).toMatch(/stopped after reverting 0 of 3 keys: .* compacted; use --from .*\n$/)
+  expect(output).toMatch(/nothing was changed: .* compacted; use --from .*\n$/)
   expect(code).toBe(1)
 })
 
@@ -394,7 +402,7 @@ test("needs the user's permission to read and to write", async () => {
   const as = async (name: string): Promise<string> =>
     (await scene.run(`revert /f/ --prefix --rev ${past} --yes --user ${name}:pw`)).output
   expect(await as('none')).toBe('Error: etcdserver: permission denied\n')
-  expect(await as('read')).toMatch(/reverting 0 of 3 keys: etcdserver: permission denied\n$/)
+  expect(await as('read')).toMatch(/nothing was changed: etcdserver: permission denied\n$/)
   expect(await as('readwrite')).toMatch(/Reverted 3 keys.\n.* --user readwrite\n$/)
 })
 
