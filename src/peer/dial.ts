@@ -243,7 +243,8 @@ const REFUSAL_TEXTS: Readonly<Record<HandshakeRefusal, string>> = {
   removed: 'this member has been removed from the cluster',
   'not-ready': 'it is not ready',
   stopping: 'it is stopping',
-  'unknown-host': "this member's certificate names the host of no member that it knows",
+  'unknown-host':
+    "this member's certificate names the host of no member; run member add or member update",
 }
 
 export function refusalText(refusal: HandshakeRefusal): string {
