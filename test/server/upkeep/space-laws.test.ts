@@ -33,7 +33,7 @@ test('no write is refused while the live keys and the spared history fit', async
   await fc.assert(law)
 })
 
-test('a reader keeps its place, however long it is away, until a limit reaches its mark', async () => {
+test('recent history stays for a reader that is away, until a limit reaches its mark', async () => {
   const law = fc.asyncProperty(sites, phases, async (site, load) => {
     const model = new SpaceModel(site)
     await model.run(load)

@@ -57,7 +57,7 @@ export const UPKEEP_MUTANTS: readonly Mutant[] = [
     is: 'historyShareMax = 1 / 3 }',
     test: {
       file: LAWS,
-      name: 'a reader keeps its place, however long it is away, until a limit reaches its mark',
+      name: 'recent history stays for a reader that is away, until a limit reaches its mark',
     },
   },
 ]
