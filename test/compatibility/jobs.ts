@@ -129,8 +129,8 @@ function isIgnoredHangUp(way: Case['way'], ending: Case['ending']): boolean {
 /** Whether the command is meant to end the job. If not, the job is told to finish. */
 function isStoppedByCommand({ way, command, ending }: Case): boolean {
   const { target } = ENDINGS[ending]
-  if (target === 'key') return command === 'lock --stop-on-loss'
-  return target !== 'nobody' && command !== 'lock' && !isIgnoredHangUp(way, ending)
+  if (target === 'key') return command.startsWith('lock')
+  return target !== 'nobody' && !isIgnoredHangUp(way, ending)
 }
 
 interface Process {
