@@ -118,6 +118,30 @@ test('a lone member runs no timer until someone connects', async () => {
 })
 
 describe('the handshake', () => {
+  test('accepts a member only if it passes the check of its history', async () => {
+    const b = await world.join(B, { vet: async (peer) => peer === A })
+    await accepted(b, 'messages')
+    const refused = await dialRaw(b.port)
+    refused.socket.write(hello('messages', { from: C }))
+    await eventually(() => refused.isClosed || refused.received.length > 0)
+    expect(refused.received).toEqual([])
+  })
+
+  test('sends no hello to a member that fails the check of its history', async () => {
+    const dialed: RawConnection[] = []
+    const server = createServer((socket) => {
+      sockets.push(socket)
+      dialed.push(rawConnection(socket))
+    }).listen(0, '127.0.0.1')
+    servers.push(server)
+    await once(server, 'listening')
+    const a = await world.join(A, { vet: async () => false })
+    const { port } = server.address() as AddressInfo
+    a.transport.setPeers([{ id: B, urls: [`http://127.0.0.1:${port}`] }])
+    await eventually(() => dialed.some(({ isClosed, received }) => isClosed || received.length > 0))
+    expect(dialed.flatMap(({ received }) => received)).toEqual([])
+  })
+
   test('reports a peer of another cluster as foreign', async () => {
     const b = await world.join(B)
     const a = await world.join(A, { clusterId: 'ffffffffffffffff' })

@@ -136,6 +136,7 @@ export class TcpWorld implements World {
       random?: Random
       clusterId?: string
       tls?: PeerTls
+      vet?: (peer: MemberId) => Promise<boolean>
       /** The URL schemes of its port, if they differ from the world's. */
       schemes?: readonly string[]
     } = {},
@@ -158,6 +159,7 @@ export class TcpWorld implements World {
       observer: NO_OBSERVER,
       limits: this.#limits,
       tls: options.tls ?? this.#tls,
+      ...(options.vet && { vet: options.vet }),
     })
     if (!listening.ok) throw new Error(listening.message)
     const { transport } = listening
