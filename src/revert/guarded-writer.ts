@@ -194,7 +194,7 @@ export class GuardedWriter {
 }
 
 /** Also returns the depth of the guards: -1 if the request itself has the only one. */
-function requestOf(
+export function requestOf(
   changes: readonly GuardedChange[],
   maxOps: number,
 ): { readonly request: TxnRequestInput; readonly depth: number } {
